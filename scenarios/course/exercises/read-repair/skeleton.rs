@@ -1,0 +1,88 @@
+//! Read repair for one key of a leaderless store.
+
+// Remove this line once you have replaced every `todo!`.
+#![allow(unused)]
+
+/// What a write leaves on a replica.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Record {
+    /// Unique to the write, and at least 1. Higher is newer.
+    pub version: u64,
+    /// `None` is a tombstone: the write was a delete.
+    pub value: Option<String>,
+}
+
+/// A replica's response to a read.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Response {
+    pub replica: usize,
+    /// `None` if the replica has never heard of the key.
+    pub record: Option<Record>,
+}
+
+/// A record to send to a stale replica.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Repair {
+    pub replica: usize,
+    pub record: Record,
+}
+
+/// What the coordinator does with the responses.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Resolution {
+    /// The answer to the client, or `None` if the key does not exist.
+    pub value: Option<String>,
+    /// The repairs to send, in any order.
+    pub repairs: Vec<Repair>,
+}
+
+/// Decides what a read returns and which replicas it repairs.
+pub fn resolve(responses: &[Response]) -> Resolution {
+    todo!("find the newest record and the replicas that lack it")
+}
+
+/// Handles a repair on a replica that currently holds `stored`.
+pub fn apply_repair(stored: &mut Option<Record>, repair: Record) {
+    todo!("decide whether to store the repair")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn record(version: u64, value: &str) -> Record {
+        Record {
+            version,
+            value: Some(value.to_owned()),
+        }
+    }
+
+    #[test]
+    fn returns_the_newer_value_and_repairs_the_stale_replica() {
+        let resolution = resolve(&[
+            Response {
+                replica: 0,
+                record: Some(record(6, "old")),
+            },
+            Response {
+                replica: 1,
+                record: Some(record(7, "new")),
+            },
+        ]);
+        assert_eq!(resolution.value.as_deref(), Some("new"));
+        assert_eq!(
+            resolution.repairs,
+            [Repair {
+                replica: 0,
+                record: record(7, "new")
+            }]
+        );
+    }
+
+    #[test]
+    fn a_stale_replica_stores_the_repair() {
+        let mut stored = Some(record(6, "old"));
+        apply_repair(&mut stored, record(7, "new"));
+        assert_eq!(stored, Some(record(7, "new")));
+    }
+}

@@ -1,0 +1,38 @@
+//! A compaction policy for an LSM tree.
+
+use std::ops::Range;
+
+/// A merge of adjacent runs into one, which keeps the newest entry of each key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Merge {
+    /// The indexes of the runs: `0..2` merges the two newest.
+    pub runs: Range<usize>,
+    /// Whether tombstones are left out of the result.
+    pub drop_tombstones: bool,
+}
+
+/// Chooses the next merge, if any. `sizes` has the number of entries in each run, newest first.
+pub fn choose(sizes: &[usize]) -> Option<Merge> {
+    let is_outgrown = |index: &usize| sizes[*index] <= sizes[..*index].iter().sum();
+    let oldest = (1..sizes.len()).rfind(is_outgrown)?;
+    Some(Merge {
+        runs: 0..oldest + 1,
+        drop_tombstones: oldest + 1 == sizes.len(),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn leaves_a_single_run_alone() {
+        assert_eq!(choose(&[16]), None);
+    }
+
+    #[test]
+    fn merges_when_there_are_too_many_runs() {
+        let merge = choose(&[16; 13]).expect("13 runs are too many");
+        assert!(merge.runs.len() >= 2);
+    }
+}
