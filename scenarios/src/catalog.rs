@@ -150,6 +150,9 @@ pub static CATALOG: &[Entry] = catalog![
     "storage/crash-recovery",
     "storage/torn-page",
     "storage/torn-page-without-images",
+    "storage/hash-index",
+    "load/open-and-closed",
+    "load/fan-out",
 ];
 
 impl Entry {

@@ -17,6 +17,7 @@ const LONG_SEEDS: std::ops::RangeInclusive<u64> = 1..=30;
 pub(crate) fn meets_its_expectations(name: &str) {
     let is_long = [
         "storage/",
+        "load/",
         "setup/",
         "retention/",
         "lag/cascade",
@@ -661,6 +662,21 @@ fn a_torn_page_comes_out_as_expected() {
 #[test]
 fn a_torn_page_without_its_image_comes_out_as_expected() {
     meets_its_expectations("storage/torn-page-without-images");
+}
+
+#[test]
+fn a_hash_index_grows_unless_it_merges() {
+    meets_its_expectations("storage/hash-index");
+}
+
+#[test]
+fn a_closed_loop_hides_a_pause_from_its_percentiles() {
+    meets_its_expectations("load/open-and-closed");
+}
+
+#[test]
+fn fan_out_turns_the_tail_into_the_median() {
+    meets_its_expectations("load/fan-out");
 }
 
 #[test]
