@@ -14,6 +14,8 @@ pub enum Directive {
     Show(Show),
     /// A picture of the lab.
     Screen(Screen),
+    /// The live lab, with a picture as its fallback.
+    Lab(Screen),
     /// A space-time diagram.
     Draw(Draw),
     /// Designs beside each other, as a table and as a picture.
@@ -41,7 +43,7 @@ pub struct Guarantees {
     pub ways: Vec<String>,
 }
 
-/// `{{#run SCENARIO [seed=N] [change='TEXT' to='TEXT'] [part='TITLE']}}`
+/// `{{#run SCENARIO [seed=N] [change='TEXT' to='TEXT'] [part='TITLE'] [expect=met|unmet] [shows='TEXT']…}}`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Run {
     /// The scenario's name in the catalog.
@@ -52,6 +54,10 @@ pub struct Run {
     pub change: Option<Change>,
     /// Which part of the report to show, by its title; all of it where it is left out.
     pub part: Option<String>,
+    /// Whether the scenario's expectations must be met or unmet. By default they must be met unless the scenario is edited.
+    pub expect_met: Option<bool>,
+    /// Phrases that the output must contain.
+    pub shows: Vec<String>,
 }
 
 /// `{{#show SCENARIO [lines=FROM-TO]}}`
@@ -63,7 +69,7 @@ pub struct Show {
     pub lines: Option<Lines>,
 }
 
-/// `{{#screen SCENARIO [seed=N] [at_ms=N] [keys='KEYS']}}`
+/// `{{#screen SCENARIO [seed=N] [at_ms=N] [keys='KEYS'] [set='PATH=VALUE']… [shows='TEXT']…}}`, or the same after `#lab`
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Screen {
     /// The scenario's name in the catalog.
@@ -74,6 +80,10 @@ pub struct Screen {
     pub at_ms: Option<u64>,
     /// Keys to press before.
     pub keys: String,
+    /// Changes to the scenario, each as `PATH=VALUE`.
+    pub settings: Vec<String>,
+    /// Phrases that the screen must contain.
+    pub shows: Vec<String>,
 }
 
 /// `{{#draw SCENARIO [seed=N] [change='TEXT' to='TEXT'] [from_ms=N] [to_ms=N] [around=WHAT] [logs_ms=N] [versions=KEY]}}`
@@ -163,10 +173,11 @@ pub struct Lines {
 }
 
 /// How our directives begin.
-pub(crate) const DIRECTIVES: [&str; 9] = [
+pub(crate) const DIRECTIVES: [&str; 10] = [
     "{{#run",
     "{{#show",
     "{{#screen",
+    "{{#lab",
     "{{#draw",
     "{{#compare",
     "{{#verdicts",
@@ -186,7 +197,7 @@ pub(crate) fn parse(line: &str) -> Option<Result<Directive, String>> {
         .strip_prefix("{{#")
         .and_then(|rest| rest.strip_suffix("}}"))
     else {
-        return Some(Err("a directive stands on a line of its own".into()));
+        return Some(Err("a directive must be on a line of its own".into()));
     };
     Some(parse_inner(inner))
 }
@@ -208,16 +219,17 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
         return Ok(Directive::Logs(scenario));
     }
     let takes: &[&str] = match name.as_str() {
-        "run" => &["seed", "change", "to", "part"],
+        "run" => &["seed", "change", "to", "part", "expect", "shows"],
         "show" => &["lines"],
-        "screen" => &["seed", "at_ms", "keys"],
+        "screen" | "lab" => &["seed", "at_ms", "keys", "set", "shows"],
         "draw" => &[
             "seed", "change", "to", "from_ms", "to_ms", "around", "logs_ms", "versions",
         ],
         "compare" => &["set", "seeds"],
         _ => {
+            let names = DIRECTIVES.map(|it| it.trim_start_matches("{{#")).join(", ");
             return Err(format!(
-                "`{name}` is none of run, show, screen, draw and compare"
+                "unknown directive `{name}`: expected one of {names}"
             ));
         }
     };
@@ -231,17 +243,15 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
             seed: options.seed,
             change: options.change()?,
             part: options.part,
+            expect_met: options.expect_met,
+            shows: options.shows,
         }),
         "show" => Directive::Show(Show {
             scenario,
             lines: options.lines,
         }),
-        "screen" => Directive::Screen(Screen {
-            scenario,
-            seed: options.seed,
-            at_ms: options.at_ms,
-            keys: options.keys,
-        }),
+        "screen" => Directive::Screen(options.screen(scenario)),
+        "lab" => Directive::Lab(options.screen(scenario)),
         "compare" => Directive::Compare(Compare {
             scenario,
             settings: options
@@ -292,6 +302,8 @@ struct Options {
     from: Option<String>,
     to: Option<String>,
     part: Option<String>,
+    expect_met: Option<bool>,
+    shows: Vec<String>,
     lines: Option<Lines>,
     at_ms: Option<u64>,
     keys: String,
@@ -309,7 +321,7 @@ impl Options {
     fn read(&mut self, name: &str, takes: &[&str], word: &str) -> Result<(), String> {
         let (key, value) = word
             .split_once('=')
-            .ok_or_else(|| format!("`{word}` is no option: expected key=value"))?;
+            .ok_or_else(|| format!("`{word}` is not an option: expected key=value"))?;
         if !takes.contains(&key) {
             let takes = takes.join(", ");
             return Err(format!("`{name}` has no option `{key}`: it takes {takes}"));
@@ -319,6 +331,9 @@ impl Options {
             "change" => self.from = Some(value.into()),
             "to" => self.to = Some(value.into()),
             "part" => self.part = Some(value.into()),
+            "shows" => self.shows.push(value.into()),
+            "expect" if matches!(value, "met" | "unmet") => self.expect_met = Some(value == "met"),
+            "expect" => return Err(format!("`expect` must be met or unmet, not `{value}`")),
             "lines" => self.lines = Some(parse_lines(value)?),
             "at_ms" => self.at_ms = Some(whole_number(value)?),
             "set" => self.set.push(value.into()),
@@ -336,6 +351,17 @@ impl Options {
             _ => self.keys = value.into(),
         }
         Ok(())
+    }
+
+    fn screen(self, scenario: String) -> Screen {
+        Screen {
+            scenario,
+            seed: self.seed,
+            at_ms: self.at_ms,
+            keys: self.keys,
+            settings: self.set,
+            shows: self.shows,
+        }
     }
 
     fn frame(&self) -> Result<Frame, String> {
@@ -365,14 +391,16 @@ impl Options {
 
 fn whole_number(value: &str) -> Result<u64, String> {
     let number = value.parse();
-    number.map_err(|_| format!("`{value}` is no whole number"))
+    number.map_err(|_| format!("`{value}` is not a whole number"))
 }
 
 fn parse_lines(value: &str) -> Result<Lines, String> {
     let (first, last) = value.split_once('-').unwrap_or((value, value));
     match (first.parse(), last.parse()) {
         (Ok(first), Ok(last)) if 1 <= first && first <= last => Ok(Lines { first, last }),
-        _ => Err(format!("`{value}` is no range of lines: expected 3 or 3-7")),
+        _ => Err(format!(
+            "`{value}` is not a range of lines: expected 3 or 3-7"
+        )),
     }
 }
 
@@ -413,6 +441,8 @@ mod tests {
                     to: "route = \"leader\"".into()
                 }),
                 part: Some("Verdicts".into()),
+                expect_met: None,
+                shows: Vec::new(),
             })))
         );
         assert_eq!(
@@ -429,6 +459,8 @@ mod tests {
                 seed: None,
                 at_ms: Some(120),
                 keys: "4 ".into(),
+                settings: Vec::new(),
+                shows: Vec::new(),
             })))
         );
     }
@@ -501,24 +533,24 @@ mod tests {
             ("{{#run seed=3}}", "`run` needs the name of a scenario"),
             (
                 "See {{#run ddia/5-3}}",
-                "a directive stands on a line of its own",
+                "a directive must be on a line of its own",
             ),
             (
                 "{{#running ddia/5-3}}",
-                "`running` is none of run, show, screen, draw and compare",
+                "unknown directive `running`: expected one of run, show, screen, lab, draw, compare, verdicts, lattice, guarantees, logs",
             ),
-            ("{{#run ddia/5-3 seed=x}}", "`x` is no whole number"),
+            ("{{#run ddia/5-3 seed=x}}", "`x` is not a whole number"),
             (
                 "{{#run ddia/5-3 fast}}",
-                "`fast` is no option: expected key=value",
+                "`fast` is not an option: expected key=value",
             ),
             (
                 "{{#run ddia/5-3 sed=1}}",
-                "`run` has no option `sed`: it takes seed, change, to, part",
+                "`run` has no option `sed`: it takes seed, change, to, part, expect, shows",
             ),
             (
                 "{{#show ddia/5-3 lines=9-2}}",
-                "`9-2` is no range of lines: expected 3 or 3-7",
+                "`9-2` is not a range of lines: expected 3 or 3-7",
             ),
             (
                 "{{#run ddia/5-3 change='a'}}",

@@ -13,6 +13,8 @@ pub trait Lab {
     fn show(&self, scenario: &str) -> Result<String, String>;
     /// A picture of the lab, as an SVG.
     fn screen(&self, screen: &Screen) -> Result<String, String>;
+    /// The live lab, as HTML.
+    fn figure(&self, screen: &Screen) -> Result<String, String>;
     /// A table of what all judges say of some histories, in Markdown.
     fn verdicts(&self, histories: &[String]) -> Result<String, String>;
     /// Which guarantees imply which, as a text.
@@ -81,9 +83,11 @@ fn block(directive: &Directive, lab: &impl Lab) -> Result<String, String> {
     match directive {
         Directive::Run(run) => {
             let report = part(&lab.run(run)?, run.part.as_deref())?;
+            require_phrases(&report, &run.shows)?;
             Ok(format!("```console\n$ {}\n{report}\n```", command(run)))
         }
         Directive::Screen(screen) => Ok(html(&lab.screen(screen)?)),
+        Directive::Lab(screen) => lab.figure(screen),
         Directive::Draw(draw) => Ok(html(&lab.draw(draw)?)),
         Directive::Compare(compare) => {
             let (text, svg) = lab.compare(compare)?;
@@ -102,6 +106,20 @@ fn block(directive: &Directive, lab: &impl Lab) -> Result<String, String> {
             let file = cut(&lab.show(&show.scenario)?, show.lines)?;
             Ok(format!("```toml\n{file}\n```"))
         }
+    }
+}
+
+/// Fails unless the output contains every phrase, however it is wrapped or aligned.
+pub(crate) fn require_phrases(output: &str, phrases: &[String]) -> Result<(), String> {
+    let unwrapped = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    match phrases
+        .iter()
+        .find(|phrase| !unwrapped(output).contains(&unwrapped(phrase)))
+    {
+        Some(phrase) => Err(format!(
+            "the page expects `{phrase}`, but the output is:\n{output}"
+        )),
+        None => Ok(()),
     }
 }
 
@@ -191,6 +209,10 @@ mod tests {
         fn screen(&self, screen: &Screen) -> Result<String, String> {
             let title = self.show(&screen.scenario).map(|_| &screen.scenario)?;
             Ok(format!("<svg>\n\n<title>{title}</title>\n</svg>\n"))
+        }
+
+        fn figure(&self, screen: &Screen) -> Result<String, String> {
+            self.screen(screen)
         }
 
         fn verdicts(&self, histories: &[String]) -> Result<String, String> {

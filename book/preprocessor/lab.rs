@@ -1,18 +1,20 @@
 //! The catalog's scenarios, run as the program runs them.
 
 use crate::directive::{Change, Compare, Draw, Guarantees, Run, Screen};
-use crate::expand::Lab;
+use crate::expand::{Lab, require_phrases};
+use crate::figure;
 use crate::guarantees;
 use crate::logs;
-use seedbed::cli;
 use seedbed::layout::Size;
+use seedbed::web::{self, Link, WebLab};
 use seedbed_scenarios::checkers::{Finding, Model, Order, Question, Setting, guarantee};
 use seedbed_scenarios::compare::{self, Comparison};
 use seedbed_scenarios::draw::{self, Theme};
 use seedbed_scenarios::import::{self, Hints};
+use seedbed_scenarios::report::Report;
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_scenarios::{catalog, file};
-use seedbed_sim::{Instant, Seed, Span};
+use seedbed_sim::{Instant, Seed};
 
 /// The seed that the program uses where none is given.
 const DEFAULT_SEED: u64 = 1;
@@ -117,7 +119,9 @@ impl Lab for Catalog {
     fn run(&self, run: &Run) -> Result<String, String> {
         let edited = (run.scenario.as_str(), run.change.as_ref());
         let session = self.open(edited, &run.file_name(), run.seed, Keep::Digest)?;
-        Ok(session.report().to_text())
+        let report = session.report();
+        check_expectations(run, &report)?;
+        Ok(report.to_text())
     }
 
     fn show(&self, scenario: &str) -> Result<String, String> {
@@ -126,11 +130,11 @@ impl Lab for Catalog {
     }
 
     fn screen(&self, screen: &Screen) -> Result<String, String> {
-        self.show(&screen.scenario)?;
-        let seed = screen.seed.unwrap_or(DEFAULT_SEED);
-        let at = screen.at_ms.map(Span::from_millis);
-        let drawn = cli::draw_picture(&screen.scenario, seed, at, SCREEN, &screen.keys);
-        drawn.map_err(|error| format!("{error:#}"))
+        Ok(record(screen)?.svg)
+    }
+
+    fn figure(&self, screen: &Screen) -> Result<String, String> {
+        Ok(figure::html(&link(screen), &record(screen)?))
     }
 
     fn draw(&self, draw: &Draw) -> Result<String, String> {
@@ -157,6 +161,46 @@ impl Lab for Catalog {
         let comparison = Comparison::of(name, compare.seeds, &designs);
         Ok((comparison.to_text(), comparison.to_svg(Theme::Auto)))
     }
+}
+
+fn check_expectations(run: &Run, report: &Report) -> Result<(), String> {
+    let expected = run.expect_met.or(run.change.is_none().then_some(true));
+    match (expected, report.expectations_hold()) {
+        (Some(true), false) => {
+            let unmet: Vec<&str> = report
+                .expectations
+                .iter()
+                .filter(|it| it.met != Some(true))
+                .map(|it| it.expect.as_str())
+                .collect();
+            Err(format!(
+                "the run does not meet its expectations ({}); write expect=unmet if that is intended",
+                unmet.join("; ")
+            ))
+        }
+        (Some(false), true) => {
+            Err("the page says expect=unmet, but the run meets its expectations".into())
+        }
+        _ => Ok(()),
+    }
+}
+
+fn link(screen: &Screen) -> Link {
+    Link {
+        scenario: screen.scenario.clone(),
+        settings: screen.settings.clone(),
+        seed: screen.seed.unwrap_or(DEFAULT_SEED),
+        at: screen.at_ms.map(Instant::from_millis),
+        step: None,
+        keys: screen.keys.clone(),
+    }
+}
+
+/// Opens the lab as a page does, and draws it.
+fn record(screen: &Screen) -> Result<web::Screen, String> {
+    let recorded = WebLab::open(&link(screen), SCREEN)?.screen();
+    require_phrases(&recorded.text, &screen.shows)?;
+    Ok(recorded)
 }
 
 impl Catalog {
@@ -193,6 +237,8 @@ mod tests {
                 to: to.into(),
             }),
             part: None,
+            expect_met: None,
+            shows: Vec::new(),
         })
     }
 
@@ -276,6 +322,8 @@ mod tests {
                 seed: Some(7),
                 at_ms: Some(70),
                 keys: keys.into(),
+                settings: Vec::new(),
+                shows: Vec::new(),
             })
         };
         let svg = screen("ddia/5-4", "").expect("a scenario of the catalog");

@@ -1,18 +1,21 @@
-//! The book's preprocessor: chapters ask for scenarios, and get what the program prints today.
+//! Builds the book. Pages ask for scenarios, and the preprocessor inserts what the program prints for them.
 //!
-//! A course that shows output must not show last year's. A chapter holds a line `{{#run ddia/5-3}}`,
-//! `{{#show ddia/5-3}}`, `{{#screen ddia/5-3 at_ms=25}}` or `{{#draw ddia/5-3}}`, and each time the book is built the
-//! scenario runs and its report, its file, a picture of the lab or a space-time diagram is put there. A scenario that is
-//! gone, or an edit that no longer fits its file, fails the build with the chapter's file and line.
+//! A directive is a line such as `{{#run ddia/5-3}}` or `{{#lab ddia/5-3 at_ms=25}}`. Its scenario runs each time the book is
+//! built, so a page never shows stale output. An unknown scenario, an edit that does not apply or a broken expectation fails the
+//! build with the page's file and line. `book/src/contributing/book.md` lists the directives.
 
 mod chapters;
 mod directive;
 mod expand;
+mod figure;
 mod guarantees;
 mod lab;
+mod links;
 mod logs;
+mod site;
 
 pub use chapters::expand_book;
 pub use directive::{Change, Compare, Directive, Draw, Guarantees, Lines, Run, Screen, Show};
 pub use expand::{Lab, Problem, expand};
 pub use lab::Catalog;
+pub use site::build_site;

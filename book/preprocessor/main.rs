@@ -1,15 +1,32 @@
-//! `seedbed-book`, which mdBook calls with the book on standard input and reads it back from standard output.
+//! `seedbed-book`. With `build` it builds the whole book. Without arguments it is mdBook's preprocessor, which reads the
+//! book from standard input and writes it to standard output.
 
-use seedbed_book::{Catalog, expand_book};
-use std::io;
+use std::io::{self, Write};
+use std::process::ExitCode;
 
-fn main() -> anyhow::Result<()> {
-    // mdBook first asks whether a renderer is supported, by the exit code: code blocks suit them all.
-    if std::env::args().nth(1).as_deref() == Some("supports") {
-        return Ok(());
+use seedbed_book::{Catalog, build_site, expand_book};
+
+fn main() -> ExitCode {
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
+    let arguments: Vec<&str> = arguments.iter().map(String::as_str).collect();
+    let outcome = match arguments[..] {
+        [] => preprocess(),
+        // mdBook first asks whether a renderer is supported. All are.
+        ["supports", _] => Ok(()),
+        ["build"] => build_site(None),
+        ["build", "--module", file] => build_site(Some(file.into())),
+        _ => Err(anyhow::anyhow!("usage: cargo book [--module FILE]")),
+    };
+    if let Err(error) = outcome {
+        let _ = writeln!(io::stderr(), "error: {error:#}");
+        return ExitCode::from(2);
     }
+    ExitCode::SUCCESS
+}
+
+fn preprocess() -> anyhow::Result<()> {
     let input = serde_json::from_reader(io::stdin().lock())?;
     let book = expand_book(input, &Catalog)?;
-    serde_json::to_writer(io::stdout(), &book)?;
+    io::stdout().write_all(&serde_json::to_vec(&book)?)?;
     Ok(())
 }

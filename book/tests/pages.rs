@@ -143,6 +143,37 @@ fn every_directive_of_the_book_can_be_expanded() {
 }
 
 #[test]
+fn a_broken_expectation_fails_its_page() {
+    let repaired = r#"run ddia/5-3 change='routing = "any-follower"' to='routing = "leader"'"#;
+    let expand = |directive: &str| {
+        seedbed_book::expand(
+            &format!("Text.\n{{{{#{directive}}}}}\n"),
+            &seedbed_book::Catalog,
+        )
+    };
+    for directive in [
+        repaired,
+        &format!("{repaired} expect=unmet"),
+        "run ddia/5-3 shows=read-your-writes",
+        "lab ddia/5-3 seed=4 set=heartbeat=7ms shows='seed 4'",
+    ] {
+        assert_eq!(expand(directive).err(), None, "{directive}");
+    }
+    for (directive, message) in [
+        (&*format!("{repaired} expect=met"), "does not meet"),
+        ("run ddia/5-3 expect=unmet", "meets its expectations"),
+        ("run ddia/5-3 expect=maybe", "met or unmet"),
+        ("run ddia/5-3 shows='split brain'", "expects `split brain`"),
+        ("lab ddia/5-3 shows='seed 4'", "expects `seed 4`"),
+        ("lab ddia/5-3 set=hartbeat=7ms", "heartbeat"),
+    ] {
+        let problems = expand(directive).expect_err(directive);
+        assert_eq!(problems[0].line, 2);
+        assert!(problems[0].message.contains(message), "{problems:?}");
+    }
+}
+
+#[test]
 fn links_and_headings_are_found_where_they_are() {
     let text =
         "# A *b* c-d: e\n\nSee [x](y.md#z), ![p](q.svg).\n```toml\nno = \"[a](b)\"\n```\n## Two\n";

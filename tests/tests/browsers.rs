@@ -1,5 +1,5 @@
-//! One seed is one run on another platform too: a 32-bit one, with other hashing and another maths library, which a page
-//! of the book could be. The catalog is built for WebAssembly, Node.js runs it, and the digests must be the native ones.
+//! One seed gives the same run on a 32-bit platform with different hashing and a different maths library. Node.js runs the
+//! catalog in the WebAssembly module that the book's pages load, and the digests must equal the native ones.
 //!
 //! Where there is no Node.js or no Rust target `wasm32-unknown-unknown`, the test says so and passes.
 
@@ -50,14 +50,11 @@ fn what_is_missing() -> Option<&'static str> {
     (!is_there).then_some("Rust's target wasm32-unknown-unknown is not installed")
 }
 
-/// Builds the module, in a folder of its own, since the folder of this build is locked; returns its file.
+/// Builds the module with the command that the book uses, and returns its file.
 fn build() -> PathBuf {
-    let target_dir = root().join("target").join("wasm-tests");
     let output = Command::new(env!("CARGO"))
         .current_dir(root())
-        .args(["build", "--locked", "--package", "seedbed-tests-wasm"])
-        .args(["--target", TARGET, "--target-dir"])
-        .arg(&target_dir)
+        .arg("lab")
         // What was meant for the native build of a test under coverage or the like.
         .env_remove("RUSTFLAGS")
         .output()
@@ -67,10 +64,7 @@ fn build() -> PathBuf {
         "{}",
         String::from_utf8_lossy(&output.stderr)
     );
-    target_dir
-        .join(TARGET)
-        .join("debug")
-        .join("seedbed_tests_wasm.wasm")
+    root().join(format!("target/wasm/{TARGET}/lab/seedbed_lab.wasm"))
 }
 
 #[test]

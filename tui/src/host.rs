@@ -81,6 +81,13 @@ impl<L: Library> Host<L> {
         model.notice = None;
     }
 
+    /// Goes to just after a step of the run that is open.
+    pub fn seek_step(&mut self, model: &mut Model, step: u64) {
+        self.apply(model, Effect::Seek(step));
+        self.show(model, true);
+        model.notice = None;
+    }
+
     fn apply(&mut self, model: &mut Model, effect: Effect) {
         if let Effect::Open { source, seed } = effect {
             if let Err(why) = self.open(model, &source, seed) {

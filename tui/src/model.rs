@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use seedbed_scenarios::catalog;
 use seedbed_scenarios::nemesis::{self, Kind};
 use seedbed_scenarios::view::{AnomalyView, FaultView, NodeView, View, Window};
 use seedbed_sim::{Fault, Instant, NodeId, Span};
@@ -63,6 +64,20 @@ pub struct Entry {
     pub try_next: String,
     /// What it expects, a line each.
     pub expectations: Vec<String>,
+}
+
+impl From<&catalog::Entry> for Entry {
+    fn from(entry: &catalog::Entry) -> Self {
+        let scenario = entry.load();
+        Self {
+            name: entry.name.to_owned(),
+            expectations: scenario.expected(),
+            title: scenario.title,
+            chapter: scenario.chapter,
+            teaches: scenario.teaches,
+            try_next: scenario.try_next,
+        }
+    }
 }
 
 impl Catalog {

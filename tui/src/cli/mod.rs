@@ -393,10 +393,7 @@ pub(crate) struct Scenarios {
 
 impl Library for Scenarios {
     fn entries(&self) -> Vec<Entry> {
-        CATALOG
-            .iter()
-            .map(|entry| in_catalog(entry.name, entry.load()))
-            .collect()
+        CATALOG.iter().map(Entry::from).collect()
     }
 
     fn open(&self, source: &str, seed: u64) -> Result<Box<dyn Session>, String> {
@@ -413,16 +410,5 @@ impl Library for Scenarios {
             Seed(seed),
             Keep::Everything,
         ))
-    }
-}
-
-fn in_catalog(name: &str, scenario: Scenario) -> Entry {
-    Entry {
-        name: name.to_owned(),
-        expectations: scenario.expected(),
-        title: scenario.title,
-        chapter: scenario.chapter,
-        teaches: scenario.teaches,
-        try_next: scenario.try_next,
     }
 }

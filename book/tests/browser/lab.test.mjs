@@ -1,0 +1,188 @@
+// The built book in headless Chromium. `book/src/contributing/book.md` says how to run this.
+
+import assert from "node:assert/strict";
+import fs from "node:fs";
+import path from "node:path";
+import { after, describe, test } from "node:test";
+import { pathToFileURL } from "node:url";
+import { gzipSync } from "node:zlib";
+
+import { DESKTOP, Lab, OUTPUT, PHONE, ROOT, SITE, seedbed, shutDown, withPage } from "./harness.mjs";
+
+// This page has one lab, which opens this scenario at 70 ms.
+const PAGE = "contributing/book.html";
+const SCENARIO = "ddia/5-4";
+
+/** The digest that the native program shows after the same keys. */
+function nativeDigest(keys, { scenario = SCENARIO, seed = "1" } = {}) {
+    return seedbed("picture", scenario, "--seed", seed, "--at", "70ms", `--keys=${keys}`).match(/>([0-9a-f]{16})</)[1];
+}
+
+function withLab(options, body) {
+    return withPage(options, async (page) => {
+        await page.goto(PAGE);
+        await body(await Lab.on(page), page);
+    });
+}
+
+/** WCAG's relative luminance of `rgb(…)`. */
+function luminance(colour) {
+    const [red, green, blue] = colour.match(/\d+/g).map((value) => ((value / 255 + 0.055) / 1.055) ** 2.4);
+    return 0.2126 * red + 0.7152 * green + 0.0722 * blue;
+}
+
+/** Runs in the page: the start of every report or lab that is cut off at the right. */
+function findCutOff() {
+    return [...document.querySelectorAll("code.language-console, .lab-screen, .lab figcaption")]
+        .filter((it) => it.scrollWidth > it.clientWidth + 1 || it.getBoundingClientRect().right > innerWidth)
+        .map((it) => it.textContent.slice(0, 60));
+}
+
+describe("the lab in the page", () => {
+    after(shutDown);
+
+    test("is under 1.5 MB gzipped", (t) => {
+        const folder = path.join(SITE, "lab");
+        assert(fs.existsSync(path.join(folder, "module.js")), "build the book with `cargo book`");
+        const bytes = fs.readdirSync(folder).reduce((sum, name) => sum + gzipSync(fs.readFileSync(path.join(folder, name))).length, 0);
+        t.diagnostic(`${bytes} bytes`);
+        assert(bytes < 1_500_000);
+    });
+
+    test("takes keys as the native program does, and returns them on Esc", (t) => withLab(DESKTOP, async (lab, page) => {
+        t.diagnostic(`live ${Math.round(await page.evaluate(() => performance.now()))} ms after navigation, with an empty cache`);
+        assert.match(await lab.text(), /70\.000 ms/);
+        await lab.display.focus();
+        await lab.press("Tab", "Tab", "Shift+Tab", "c", ">", "ArrowRight", "ArrowRight", "ArrowLeft");
+        assert.match(await lab.text(), /× down/);
+        assert.equal(await lab.digest(), nativeDigest("jc>llh"));
+        await lab.press("s", "End");
+        assert.equal(await lab.digest(), nativeDigest("sG"));
+        await lab.press("?");
+        assert.match(await lab.text(), /In the lab/);
+        await lab.press("Escape", "Escape");
+        await lab.idle();
+        await lab.press("Tab");
+        assert.equal(await page.evaluate(() => document.activeElement.textContent), "play");
+        assert(page.url().endsWith(PAGE), "an arrow key turned the page");
+    }));
+
+    test("plays to the same end as a native run, and opens the catalog", () => withLab(DESKTOP, async (lab) => {
+        await lab.display.focus();
+        await lab.press(..."+++++++ ");
+        await lab.figure.locator(".lab-text", { hasText: "■ ended" }).waitFor();
+        const runDigest = (scenario) => JSON.parse(seedbed("run", scenario, "--format", "json")).digest;
+        assert.equal(await lab.digest(), runDigest(SCENARIO));
+        await lab.button("Catalog").click();
+        await lab.press(..."/ddia/5-5", "Enter", "Enter", "G");
+        assert.equal(await lab.digest(), runDigest("ddia/5-5"));
+        await lab.button("Reset").click();
+        assert.equal(await lab.digest(), nativeDigest(""));
+    }));
+
+    test("takes clicks and the wheel, and reads in both themes", () => withLab(DESKTOP, async (lab, page) => {
+        await page.mouse.click(...await lab.locate("follower"));
+        await page.mouse.wheel(0, 100);
+        await page.evaluate(() => new Promise(requestAnimationFrame));
+        await lab.button("crash").click();
+        assert.equal(await lab.digest(), nativeDigest("jjc"));
+        for (const [colorScheme, theme] of [["light", "light"], ["dark", "navy"]]) {
+            await page.emulateMedia({ colorScheme });
+            await page.waitForSelector(`html.${theme}`);
+            const fills = await lab.display.locator("[fill]").evaluateAll((all) => all.map((it) => getComputedStyle(it).fill));
+            const [background, ...colours] = [...new Set(fills)].map((fill) => luminance(fill) + 0.05);
+            assert.equal(background > 0.5, colorScheme === "light");
+            assert(colours.length >= 5, "the screen shows every colour");
+            for (const colour of colours) assert(Math.max(colour / background, background / colour) >= 4.5, `contrast in ${theme}`);
+            await page.screenshot({ path: path.join(OUTPUT, `desktop-${colorScheme}.png`) });
+        }
+    }));
+
+    test("works by touch on a phone, and follows its rotation", () => withLab(PHONE, async (lab, page) => {
+        assert.equal((await lab.text()).indexOf("\n"), 60);
+        await page.touchscreen.tap(...await lab.locate("follower"));
+        for (const label of ["crash", "step"]) await lab.button(label).tap();
+        await lab.figure.locator("select").selectOption({ label: await lab.text("option:has-text('(>)')") });
+        assert.equal(await lab.digest(), nativeDigest("jcl>"));
+        await page.screenshot({ path: path.join(OUTPUT, "phone.png") });
+        await page.setViewportSize({ width: 600, height: 375 });
+        await page.waitForFunction(() => document.querySelector(".lab-text").textContent.indexOf("\n") > 70);
+    }));
+
+    test("makes links with the scenario, settings, seed and moment", () => withLab(DESKTOP, async (lab, page) => {
+        const [seed, setting] = ["18446744073709551615", 'heartbeat = "7ms"'];
+        const scenario = path.join(OUTPUT, "changed.toml");
+        fs.writeFileSync(scenario, seedbed("show", SCENARIO, "--set", setting));
+        await lab.button("Settings").click();
+        await lab.figure.locator("[name=seed]").fill(seed);
+        await lab.figure.locator("[name=set]").fill("hartbeat=7ms");
+        await lab.button("Apply").click();
+        assert.match(await lab.text(".lab-error"), /heartbeat/);
+        assert.equal(await lab.digest(), nativeDigest(""));
+        await lab.figure.locator("[name=set]").fill(setting);
+        await lab.button("Apply").click();
+        await lab.display.focus();
+        await lab.press(..."hhh6");
+        const [link, screen] = [await lab.link(), await lab.text()];
+        await page.goto("about:blank");
+        await page.goto(link);
+        assert.equal(await lab.text(), screen);
+        assert.equal(await lab.digest(), nativeDigest("hhh", { scenario, seed }));
+        await lab.button("crash").click();
+        await lab.link();
+        assert.match(await lab.text(".lab-status"), /does not include the faults/);
+
+        await page.goto(`${PAGE}#lab-9?scenario=ddia/5-3&seed=<b>x</b>`);
+        await lab.figure.getByText('must be a whole number, not "<b>x</b>"').waitFor();
+        assert.equal(await lab.digest(), nativeDigest(""));
+    }));
+
+    test("runs from a folder without a server", () => withPage(DESKTOP, async (page) => {
+        await page.goto(pathToFileURL(path.join(SITE, PAGE)).href);
+        assert.equal(await (await Lab.on(page)).digest(), nativeDigest(""));
+    }));
+
+    const obstacles = {
+        "without JavaScript": null,
+        "without WebAssembly": (page) => page.addInitScript(() => delete window.WebAssembly),
+        "without its module": (page) => page.route("**/module.js", (route) => route.fulfill({ status: 404 })),
+        "with a damaged module": (page) => page.route("**/module.js", (route) => route.fulfill({ body: 'seedbedModule = "AAAA"' })),
+    };
+    for (const [name, obstruct] of Object.entries(obstacles)) {
+        test(`shows the recorded picture ${name}`, () => withPage({ javaScriptEnabled: Boolean(obstruct) }, async (page) => {
+            await obstruct?.(page);
+            await page.goto(PAGE);
+            if (obstruct) await Lab.on(page);
+            assert.match(await page.locator(".lab-status").textContent(), /recorded picture/);
+            assert(await page.locator(".lab-screen").getByText(nativeDigest("")).isVisible());
+        }));
+    }
+
+    test("starts with the native digest on every page, and nothing is cut off", (t) => withPage(DESKTOP, async (page) => {
+        const summary = fs.readFileSync(path.join(ROOT, "book/src/SUMMARY.md"), "utf8");
+        const starts = [];
+        for (const [, name] of summary.matchAll(/\]\((.+)\.md\)/g)) {
+            if (!/class="(lab|language-console)"/.test(fs.readFileSync(path.join(SITE, `${name}.html`), "utf8"))) continue;
+            let began = performance.now();
+            await page.goto(`${name}.html`);
+            for (let index = 0; index < await page.locator("figure.lab").count(); index++) {
+                const lab = await Lab.on(page, index);
+                starts.push({ name, ms: Math.round(performance.now() - began) });
+                assert.equal(await lab.digest(), await lab.figure.getAttribute("data-recorded-digest"), name);
+                began = performance.now();
+            }
+            assert.deepEqual(await page.evaluate(findCutOff), [], name);
+        }
+        starts.sort((a, b) => b.ms - a.ms);
+        const slowest = starts.slice(0, 3).map(({ name, ms }) => `${name} ${ms} ms`).join(", ");
+        t.diagnostic(`${starts.length} labs; median start ${starts[starts.length >> 1].ms} ms; slowest: ${slowest}`);
+    }));
+
+    test("cuts off no report on a phone", () => withPage(PHONE, async (page) => {
+        // The print page holds all the others.
+        await page.addInitScript(() => { window.print = () => {}; });
+        await page.goto("print.html");
+        assert(await page.locator("code.language-console").count() > 0);
+        assert.deepEqual(await page.evaluate(findCutOff), []);
+    }));
+});

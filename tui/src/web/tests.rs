@@ -1,0 +1,91 @@
+use seedbed_sim::Span;
+
+use super::*;
+
+const SIZE: Size = Size {
+    width: 110,
+    height: 34,
+};
+
+fn open(query: &str) -> Result<WebLab, String> {
+    let parameters: Vec<_> = query
+        .split('&')
+        .filter_map(|pair| pair.split_once('='))
+        .map(|(name, value)| (name.to_owned(), value.to_owned()))
+        .collect();
+    WebLab::open(&Link::from_parameters(&parameters)?, SIZE)
+}
+
+fn press(lab: &mut WebLab, key: &str) {
+    assert_eq!(lab.handle(Request::Key(key.to_owned())), Flow::GoOn);
+}
+
+#[test]
+fn a_page_shows_what_the_program_draws() {
+    let lab = open("scenario=ddia/5-4&seed=7&at_ms=70&keys=jc>").unwrap();
+    let at = Some(Span::from_millis(70));
+    let native = crate::cli::draw_picture("ddia/5-4", 7, at, SIZE, "jc>").unwrap();
+    assert_eq!(lab.screen().svg, native);
+}
+
+#[test]
+fn a_link_reopens_every_step_and_the_time_between_steps() {
+    let mut lab =
+        open("scenario=ddia/5-3&set=heartbeat=7ms&seed=18446744073709551615&step=0").unwrap();
+    let others = [".", "6", ">", "z", ",", "End", "ArrowLeft"];
+    for key in ["ArrowRight"; 12].into_iter().chain(others) {
+        press(&mut lab, key);
+        let screen = lab.screen();
+        let link = Link::from_parameters(&screen.link).unwrap();
+        let reopened = WebLab::open(&link, SIZE).unwrap().screen();
+        assert_eq!(reopened.link, screen.link);
+        assert_eq!(reopened.digest, screen.digest, "{link:?}");
+    }
+}
+
+#[test]
+fn a_link_is_not_exact_after_a_fault_was_injected_by_hand() {
+    let mut lab = open("scenario=ddia/5-3&at_ms=5").unwrap();
+    assert!(lab.link_is_exact());
+    press(&mut lab, "c");
+    assert!(!lab.link_is_exact());
+}
+
+#[test]
+fn settings_apply_to_other_seeds_but_not_to_the_catalog() {
+    let digest = |query| open(query).unwrap().screen().digest;
+    let mut lab = open("scenario=ddia/5-3&set=heartbeat=7ms&keys=sG").unwrap();
+    assert_eq!(
+        lab.screen().digest,
+        digest("scenario=ddia/5-3&set=heartbeat=7ms&seed=2")
+    );
+    assert_ne!(lab.screen().digest, digest("scenario=ddia/5-3&seed=2"));
+    assert_eq!(lab.handle(Request::Catalog), Flow::GoOn);
+    assert_eq!(lab.link(), None);
+    press(&mut lab, "Enter");
+    press(&mut lab, "End");
+    assert!(lab.link().unwrap().settings.is_empty());
+    assert!(lab.link_is_exact());
+}
+
+#[test]
+fn a_bad_link_is_explained() {
+    for (query, expected) in [
+        ("seed=1", "needs a scenario"),
+        ("scenario=ddia/5-33", "ddia/5-3`"),
+        ("scenario=ddia/5-3&sed=1", "unknown parameter \"sed\""),
+        ("scenario=ddia/5-3&seed=-1", "`seed` must be a whole number"),
+        ("scenario=ddia/5-3&at_ms=", "`at_ms` must be"),
+        ("scenario=ddia/5-3&at_ms=0.1234567", "`at_ms` must be"),
+        (
+            "scenario=ddia/5-3&at_ms=99999999999999999",
+            "`at_ms` must be",
+        ),
+        ("scenario=ddia/5-3&set=hartbeat=1ms", "heartbeat"),
+        ("scenario=ddia/5-3&set=heartbeat=soon", "soon"),
+        ("scenario=ddia/5-3&keys=q", "leaves the lab"),
+    ] {
+        let error = open(query).err().expect(query);
+        assert!(error.contains(expected), "{query}: {error}");
+    }
+}
