@@ -7,7 +7,8 @@ use seedbed_sim::{Instant, Span};
 use serde::Serialize;
 
 use super::latency::{empty, micros};
-use super::text::{line, micros_in_millis, nanos, paragraph, plural, section};
+use super::page::{Column, Page, Row};
+use super::text::{micros_in_millis, nanos, pad, plural};
 use super::{CommitFacts, Report, WriteWait};
 use crate::failovers::{Failover, Recoverable, Vacancy};
 use crate::history::Value;
@@ -209,38 +210,33 @@ impl ParkedReport {
 }
 
 /// What writes waited for, for people.
-pub(super) fn commits(out: &mut String, report: Option<&CommitReport>) {
+pub(super) fn commits(out: &mut Page, report: Option<&CommitReport>) {
     let Some(report) = report else {
         return;
     };
-    section(out, "What acknowledged writes waited for at the leader");
+    out.section("What acknowledged writes waited for at the leader");
     let writes = plural(report.count, "write");
-    paragraph(out, "", &format!("{writes}; the leader {}.", report.mode));
-    line(
-        out,
-        &format!(
-            "{:<14}{:>12}{:>12}{:>12}{:>12}",
-            "", "p50", "p90", "p99", "max"
-        ),
-    );
-    for (name, wait) in [
-        ("its own disk", report.disk),
-        ("followers", report.followers),
-    ] {
-        let mut row = format!("{name:<14}");
-        for micros in [wait.p50_us, wait.p90_us, wait.p99_us, wait.max_us] {
-            row.push_str(&format!("{:>12}", micros_in_millis(micros)));
-        }
-        line(out, &row);
-    }
+    out.paragraph("", &format!("{writes}; the leader {}.", report.mode));
+    let row = |name: &str, wait: WaitReport| Row {
+        name: pad(name, 14),
+        cells: [wait.p50_us, wait.p90_us, wait.p99_us, wait.max_us]
+            .map(micros_in_millis)
+            .into(),
+    };
+    let rows = [
+        row("its own disk", report.disk),
+        row("followers", report.followers),
+    ];
+    let columns = ["p50", "p90", "p99", "max"].map(|title| Column::new(title, 12));
+    out.table("", &columns, &rows);
 }
 
 /// The failovers, and when there was none though one was due, for people.
-pub(super) fn failovers(out: &mut String, report: &Report) {
+pub(super) fn failovers(out: &mut Page, report: &Report) {
     if report.failovers.is_empty() && report.vacancies.is_empty() {
         return;
     }
-    section(out, "Failovers");
+    out.section("Failovers");
     for failover in &report.failovers {
         let FailoverReport {
             epoch,
@@ -252,23 +248,23 @@ pub(super) fn failovers(out: &mut String, report: &Report) {
             true => format!("{leader} leads again"),
             false => format!("{leader} leads after {before}"),
         };
-        paragraph(out, "", &format!("Epoch {epoch}: {head}"));
-        paragraph(out, "  outage       ", &outage(failover));
-        paragraph(out, "  lost         ", &lost(failover));
+        out.paragraph("", &format!("Epoch {epoch}: {head}"));
+        out.paragraph("  outage       ", &outage(failover));
+        out.paragraph("  lost         ", &lost(failover));
         if !failover.parked.is_empty() {
-            paragraph(out, "  parked       ", &parked(failover));
+            out.paragraph("  parked       ", &parked(failover));
         }
         if failover.two_led_ms > 0.0 {
             let words = format!("{} at once", length(failover.two_led_ms));
-            paragraph(out, "  two leaders  ", &words);
+            out.paragraph("  two leaders  ", &words);
         }
         if let Some(mode) = &failover.mode {
             let words = format!("{leader} {mode}");
-            paragraph(out, "  from then on ", &words);
+            out.paragraph("  from then on ", &words);
         }
     }
     for vacancy in &report.vacancies {
-        paragraph(out, "", &vacant(vacancy));
+        out.paragraph("", &vacant(vacancy));
     }
 }
 

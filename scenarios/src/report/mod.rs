@@ -5,8 +5,10 @@
 //! same bytes.
 //!
 //! ```text
-//!   RunFacts ──► Report ──► to_json   schema 1, a closed set of keys
-//!                      └──► to_text   at most 100 columns, no colours
+//!   RunFacts ──► Report ──► to_json            schema 1, a closed set of keys
+//!                      ├──► to_short_text      what happened, the verdicts, the tables that explain them
+//!                      ├──► to_detailed_text   every story and every table; part_text gives one part
+//!                      └──► to_text            the detailed text at 100 columns
 //! ```
 //!
 //! Latencies count from when the workload *meant* an operation to begin, so that a client that waits for a slow answer
@@ -16,7 +18,9 @@
 mod facts;
 mod latency;
 mod leaders;
+mod page;
 mod sections;
+mod short;
 mod storage;
 #[cfg(test)]
 mod tests;
@@ -38,6 +42,12 @@ use crate::view::SectionView;
 
 /// The version of the JSON form.
 pub const SCHEMA: u32 = 1;
+
+/// The width of [`Report::to_text`], in columns.
+pub const WIDTH_DEFAULT: usize = text::COLUMNS;
+
+/// The narrowest report, in columns. A smaller width is raised to this one.
+pub const WIDTH_MIN: usize = 40;
 
 /// What a run showed. Times are virtual, in milliseconds.
 #[derive(Clone, Debug, PartialEq, Serialize)]
@@ -312,7 +322,26 @@ impl Report {
 
     /// The report for people: at most 100 columns, no colours, ends with a line end.
     pub fn to_text(&self) -> String {
-        text::render(self)
+        self.to_detailed_text(WIDTH_DEFAULT)
+    }
+
+    /// The short report, wrapped at `width` columns: one story for each anomaly, a line for each verdict, the tables that
+    /// explain them, and the expectations. Only the replay command can be wider, so that it can be pasted.
+    pub fn to_short_text(&self, width: usize) -> String {
+        short::render(self, width).into_text()
+    }
+
+    /// The report with every story and every table, wrapped at `width` columns.
+    pub fn to_detailed_text(&self, width: usize) -> String {
+        text::render(self, width).into_text()
+    }
+
+    /// One part of the detailed report with its heading, such as `Verdicts`, or the short report's `What happened`, wrapped at
+    /// `width` columns. Returns `None` if no part has this title.
+    pub fn part_text(&self, title: &str, width: usize) -> Option<String> {
+        text::render(self, width)
+            .part(title)
+            .or_else(|| short::render(self, width).part(title))
     }
 }
 

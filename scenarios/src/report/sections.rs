@@ -3,7 +3,8 @@
 use serde::{Serialize, Serializer};
 
 use super::Report;
-use super::text::{COLUMNS, line, pad, paragraph, section, shorten, width};
+use super::page::Page;
+use super::text::{COLUMNS, pad, shorten, width};
 use crate::view::{FactView, RowView, SectionView};
 
 impl Report {
@@ -47,40 +48,40 @@ const NAME_MAX: usize = 24;
 const BOXES_MAX: usize = 44;
 
 /// The sections for people.
-pub(super) fn render(out: &mut String, sections: &[SectionView]) {
+pub(super) fn render(out: &mut Page, sections: &[SectionView]) {
     for view in sections {
         let title = match view.aside.is_empty() {
             true => format!("{} in the end", view.title),
             false => format!("{} in the end: {}", view.title, view.aside),
         };
-        section(out, &shorten(&title, COLUMNS));
+        out.section(&shorten(&title, COLUMNS));
         let names = view.bars.rows.iter().map(|row| width(&row.name));
         let facts = view.facts.iter().map(|fact| width(&fact.label));
         let names = names.chain(facts).max().unwrap_or(0).min(NAME_MAX);
         let name = |text: &str| format!("{}  ", pad(&shorten(text, NAME_MAX), names));
         rows(out, view, &name);
         for fact in &view.facts {
-            paragraph(out, &name(&fact.label), &fact.text);
+            out.paragraph(&name(&fact.label), &fact.text);
         }
         let legend = view.bars.legend.iter();
         let legend = legend.map(|(kind, words)| format!("{} {words}", kind.sign()));
         let scale = Some(view.bars.scale.clone()).filter(|scale| !scale.is_empty());
         let legend: Vec<String> = legend.chain(scale).collect();
         if !legend.is_empty() {
-            paragraph(out, "", &legend.join(", "));
+            out.paragraph("", &legend.join(", "));
         }
     }
 }
 
-fn rows(out: &mut String, view: &SectionView, name: &dyn Fn(&str) -> String) {
-    let columns = view.columns(BOXES_MAX);
+fn rows(out: &mut Page, view: &SectionView, name: &dyn Fn(&str) -> String) {
+    let columns = view.columns(BOXES_MAX.min(out.columns() - width(&name("")) - 2));
     if let Some(first) = columns.first().filter(|first| *first > 1) {
-        line(out, &format!("{}from {first} on", name("")));
+        out.paragraph(&name(""), &format!("from {first} on"));
     }
     for mark in &view.marks {
         if let Some(column) = columns.at(mark.at) {
-            let words = format!("▼ {}", mark.words);
-            line(out, &format!("{}{}{words}", name(""), " ".repeat(column)));
+            let arrow = format!("{}{}▼ ", name(""), " ".repeat(column));
+            out.paragraph(&arrow, &mark.words);
         }
     }
     for row in &view.bars.rows {
@@ -91,6 +92,6 @@ fn rows(out: &mut String, view: &SectionView, name: &dyn Fn(&str) -> String) {
             true => boxes,
             false => pad(&boxes, columns.count()),
         };
-        paragraph(out, &format!("{}{boxes}  ", name(&row.name)), &row.note);
+        out.paragraph(&format!("{}{boxes}  ", name(&row.name)), &row.note);
     }
 }

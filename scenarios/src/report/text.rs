@@ -1,22 +1,25 @@
-//! The report for people.
-
-use std::fmt::Write as _;
+//! The detailed report, its parts, and the text helpers that other reports share.
 
 use seedbed_sim::{Instant, Span};
 
+use super::page::{Column, Page, Row};
 use super::{Latency, Report, StorageReport, VerdictReport, leaders, sections};
 use crate::measures::grouped;
 
-/// Lines are at most so wide.
+/// The width of a report for which no width is given.
 pub(crate) const COLUMNS: usize = 100;
 
-pub(super) fn render(report: &Report) -> String {
-    let mut out = String::new();
+pub(super) fn render(report: &Report, columns: usize) -> Page {
+    let mut out = Page::new(columns);
     head(&mut out, report);
     summary(&mut out, report);
     nemeses(&mut out, report);
-    faults(&mut out, report);
+    faults(&mut out, report, usize::MAX);
     verdicts(&mut out, report);
+    for verdict in report.verdicts.iter().filter(|v| !v.story.is_empty()) {
+        out.line("");
+        story(&mut out, verdict);
+    }
     latencies(&mut out, report);
     leaders::commits(&mut out, report.commits.as_ref());
     lag(&mut out, report);
@@ -30,50 +33,58 @@ pub(super) fn render(report: &Report) -> String {
     out
 }
 
-fn head(out: &mut String, report: &Report) {
-    paragraph(out, "", &report.title);
-    line(out, &"=".repeat(width(&report.title).min(COLUMNS)));
+fn head(out: &mut Page, report: &Report) {
+    out.heading(&report.title, "=");
     if !report.chapter.is_empty() {
-        paragraph(out, "", &report.chapter);
+        out.paragraph("", &report.chapter);
     }
     if !report.teaches.is_empty() {
         for text in report.teaches.trim().split("\n\n") {
-            line(out, "");
-            paragraph(out, "", text);
+            out.line("");
+            out.paragraph("", text);
         }
     }
 }
 
-fn summary(out: &mut String, report: &Report) {
-    let operations = report.operations;
-    let rows = [
-        ("scenario", report.scenario.clone()),
-        ("seed", report.seed.to_string()),
-        ("digest", report.digest.clone()),
-        ("virtual time", millis(report.virtual_ms)),
-        ("ended", report.ended.clone()),
-        ("events", grouped(report.events)),
-        (
-            "operations",
-            format!(
-                "{} ok, {} failed, {} unknown",
-                grouped(operations.ok),
-                grouped(operations.fail),
-                grouped(operations.info)
-            ),
-        ),
-    ];
-    line(out, "");
-    for (name, value) in rows.iter().filter(|(_, value)| !value.is_empty()) {
-        paragraph(out, &format!("{name:<14}"), value);
+fn summary(out: &mut Page, report: &Report) {
+    identity(out, report);
+    field(out, "virtual time", &millis(report.virtual_ms));
+    field(out, "ended", &report.ended);
+    field(out, "events", &grouped(report.events));
+    operations(out, report);
+}
+
+/// The lines that identify a run.
+pub(super) fn identity(out: &mut Page, report: &Report) {
+    out.line("");
+    field(out, "scenario", &report.scenario);
+    field(out, "seed", &report.seed.to_string());
+    field(out, "digest", &report.digest);
+}
+
+pub(super) fn operations(out: &mut Page, report: &Report) {
+    let counts = report.operations;
+    let [ok, failed, unknown] = [counts.ok, counts.fail, counts.info].map(grouped);
+    let text = format!("{ok} ok, {failed} failed, {unknown} unknown");
+    field(out, "operations", &text);
+}
+
+fn field(out: &mut Page, name: &str, value: &str) {
+    if !value.is_empty() {
+        out.paragraph(&label(name), value);
     }
 }
 
-fn nemeses(out: &mut String, report: &Report) {
+/// The name of a field, padded so that the values line up.
+pub(super) fn label(name: &str) -> String {
+    pad(name, 14)
+}
+
+fn nemeses(out: &mut Page, report: &Report) {
     if report.nemeses.is_empty() {
         return;
     }
-    section(out, "Nemeses, as this seed drew them");
+    out.section("Nemeses, as this seed drew them");
     let names = report.nemeses.iter().map(|it| width(&it.name)).max();
     for nemesis in &report.nemeses {
         let name = pad(&nemesis.name, names.unwrap_or(0));
@@ -83,40 +94,44 @@ fn nemeses(out: &mut String, report: &Report) {
         };
         let kinds = nemesis.kinds.join(", ");
         let text = format!("{faults}, about {} a minute: {kinds}", nemesis.per_minute);
-        paragraph(out, &format!("{name}  "), &text);
+        out.paragraph(&format!("{name}  "), &text);
     }
 }
 
-fn faults(out: &mut String, report: &Report) {
+pub(super) fn faults(out: &mut Page, report: &Report, shown_max: usize) {
     if report.faults.is_empty() {
         return;
     }
-    section(out, "Faults");
-    for fault in &report.faults {
+    out.section("Faults");
+    for fault in report.faults.iter().take(shown_max) {
         let to = fault
             .to_ms
             .map_or_else(|| "the end".to_owned(), |ms| clock(ms).trim().to_owned());
         let when = format!("{} to {to:>14}", clock(fault.from_ms));
-        paragraph(out, &format!("{when}  "), &fault.fault);
+        out.paragraph(&format!("{when}  "), &fault.fault);
+    }
+    if report.faults.len() > shown_max {
+        let more = (report.faults.len() - shown_max) as u64;
+        out.line(&format!("… and {} more", grouped(more)));
     }
 }
 
-fn verdicts(out: &mut String, report: &Report) {
+pub(super) fn verdicts(out: &mut Page, report: &Report) {
     if report.verdicts.is_empty() {
         return;
     }
-    section(out, "Verdicts");
+    out.section("Verdicts");
     let names = report.verdicts.iter().map(|v| width(&v.check)).max();
     for verdict in &report.verdicts {
         let name = pad(&verdict.check, names.unwrap_or(0));
-        paragraph(out, &format!("{name}  "), &judgement(verdict));
+        out.paragraph(&format!("{name}  "), &judgement(verdict));
     }
-    for verdict in report.verdicts.iter().filter(|v| !v.story.is_empty()) {
-        line(out, "");
-        paragraph(out, "", &format!("{}: {}.", verdict.check, verdict.summary));
-        for text in &verdict.story {
-            story_line(out, text);
-        }
+}
+
+pub(super) fn story(out: &mut Page, verdict: &VerdictReport) {
+    out.paragraph("", &format!("{}: {}.", verdict.check, verdict.summary));
+    for text in &verdict.story {
+        story_line(out, text);
     }
 }
 
@@ -145,7 +160,7 @@ fn judgement(verdict: &VerdictReport) -> String {
 }
 
 /// A line of a story hangs below its clock, so that the times stand in a column of their own.
-fn story_line(out: &mut String, text: &str) {
+fn story_line(out: &mut Page, text: &str) {
     let (first, rest) = match text.find(" ms  ") {
         Some(end)
             if text[..end]
@@ -157,17 +172,14 @@ fn story_line(out: &mut String, text: &str) {
         }
         _ => ("", text),
     };
-    paragraph(out, &format!("  {first}"), rest);
+    out.paragraph(&format!("  {first}"), rest);
 }
 
-fn latencies(out: &mut String, report: &Report) {
+pub(super) fn latencies(out: &mut Page, report: &Report) {
     if report.latencies.is_empty() {
         return;
     }
-    section(
-        out,
-        "Latency of acknowledged operations, from when they were meant to begin",
-    );
+    out.section("Latency of acknowledged operations, from when they were meant to begin");
     let rows = report.latencies.iter().map(|latency| {
         let times = [
             latency.p50_us,
@@ -177,43 +189,13 @@ fn latencies(out: &mut String, report: &Report) {
         ];
         let times = times.into_iter().map(micros_in_millis);
         let cells = std::iter::once(grouped(latency.count)).chain(times);
-        (latency_name(latency), cells.collect())
-    });
-    let columns = [
-        ("count", 12),
-        ("p50", 12),
-        ("p90", 12),
-        ("p99", 12),
-        ("max", 12),
-    ];
-    table(out, ("", &columns), &rows.collect::<Vec<_>>());
-}
-
-/// Numbers below each other, behind a name for each row. A column is as wide as it is said to be at least, and wider where its
-/// numbers need it: two blanks stand before the longest.
-fn table(
-    out: &mut String,
-    (names_title, columns): (&str, &[(&str, usize)]),
-    rows: &[(String, Vec<String>)],
-) {
-    let names = rows.iter().map(|(name, _)| width(name)).max().unwrap_or(0);
-    let widths = columns.iter().enumerate().map(|(index, (_, least))| {
-        let cells = rows.iter().filter_map(|(_, cells)| cells.get(index));
-        let longest = cells.map(|cell| width(cell) + 2).max().unwrap_or(0);
-        longest.max(*least)
-    });
-    let widths: Vec<usize> = widths.collect();
-    let mut row = |name: &str, cells: &mut dyn Iterator<Item = &str>| {
-        let mut text = pad(name, names);
-        for (cell, width) in cells.zip(&widths) {
-            let _ = write!(text, "{cell:>width$}");
+        Row {
+            name: latency_name(latency),
+            cells: cells.collect(),
         }
-        line(out, &text);
-    };
-    row(names_title, &mut columns.iter().map(|(title, _)| *title));
-    for (name, cells) in rows {
-        row(name, &mut cells.iter().map(String::as_str));
-    }
+    });
+    let columns = ["count", "p50", "p90", "p99", "max"].map(|title| Column::new(title, 12));
+    out.table("", &columns, &rows.collect::<Vec<_>>());
 }
 
 fn latency_name(latency: &Latency) -> String {
@@ -223,32 +205,27 @@ fn latency_name(latency: &Latency) -> String {
     }
 }
 
-fn lag(out: &mut String, report: &Report) {
+pub(super) fn lag(out: &mut Page, report: &Report) {
     if report.lag.is_empty() {
         return;
     }
-    section(out, "Follower lag at its worst");
-    let names: Vec<String> = report.lag.iter().map(|l| shorten(&l.node, 32)).collect();
-    let column = names.iter().map(|n| width(n)).max().unwrap_or(0);
-    for (name, lag) in names.iter().zip(&report.lag) {
+    out.section("Follower lag at its worst");
+    let rows = report.lag.iter().map(|lag| {
         let entries = match lag.entries_max {
             1 => "1 entry".to_owned(),
             n => format!("{} entries", grouped(n)),
         };
-        let name = pad(name, column);
-        let bytes = plural(lag.bytes_max, "byte");
-        line(
-            out,
-            &format!(
-                "{name}  {entries:>18}  {bytes:>20}  {:>14}",
-                millis(lag.ms_max)
-            ),
-        );
-    }
+        Row {
+            name: shorten(&lag.node, 32),
+            cells: vec![entries, plural(lag.bytes_max, "byte"), millis(lag.ms_max)],
+        }
+    });
+    let columns = [20, 22, 16].map(|width| Column::new("", width));
+    out.table("", &columns, &rows.collect::<Vec<_>>());
 }
 
-fn measures(out: &mut String, report: &Report) {
-    section(out, "What clients saw of it");
+pub(super) fn measures(out: &mut Page, report: &Report) {
+    out.section("What clients saw of it");
     let stale = match report.staleness {
         None => "not measured: reads do not say which write they saw".to_owned(),
         Some(measured) if measured.stale == 0 => {
@@ -304,42 +281,39 @@ fn measures(out: &mut String, report: &Report) {
         told.push(("apart", text));
     }
     for (name, text) in told {
-        paragraph(out, &format!("{name:<9}"), &text);
+        out.paragraph(&format!("{name:<9}"), &text);
     }
 }
 
 /// Which keys replicas do not hold alike: a paragraph each, with a line for each replica.
-fn divergence(out: &mut String, report: &Report) {
+pub(super) fn divergence(out: &mut Page, report: &Report) {
     let Some(divergence) = &report.divergence else {
         return;
     };
     let keys = plural(divergence.keys, "key");
-    section(out, &format!("Where replicas differ in the end: {keys}"));
+    out.section(&format!("Where replicas differ in the end: {keys}"));
     let nodes = divergence.first.iter().flat_map(|it| &it.held);
     let column = nodes.map(|it| width(&it.node).min(24)).max().unwrap_or(0);
     for differing in &divergence.first {
-        paragraph(out, "", &shorten(&differing.key, COLUMNS));
+        out.paragraph("", &shorten(&differing.key, COLUMNS));
         for held in &differing.held {
             let node = pad(&shorten(&held.node, 24), column);
             let value = held.value.as_deref().unwrap_or("–");
-            paragraph(out, &format!("  {node}  "), &shorten(value, 2 * COLUMNS));
+            out.paragraph(&format!("  {node}  "), &shorten(value, 2 * COLUMNS));
         }
     }
     let told = divergence.first.len() as u64;
     if told < divergence.keys {
-        line(
-            out,
-            &format!("… and {} more", grouped(divergence.keys - told)),
-        );
+        out.line(&format!("… and {} more", grouped(divergence.keys - told)));
     }
 }
 
 /// Engines, and what they wrote and read: bytes, and how many for each byte that was given or asked for.
-fn storage(out: &mut String, report: &Report) {
+pub(super) fn storage(out: &mut Page, report: &Report) {
     if report.storage.is_empty() {
         return;
     }
-    section(out, "Storage, since each replica last started");
+    out.section("Storage, since each replica last started");
     let whole = |number: Option<u64>| number.map_or("–".to_owned(), grouped);
     let times = |number: Option<f64>| number.map_or("–".to_owned(), |it| format!("{it:.2}"));
     let engine = |it: &StorageReport| it.engine.clone().unwrap_or_else(|| "down".to_owned());
@@ -361,21 +335,20 @@ fn storage(out: &mut String, report: &Report) {
                 whole(it.whole("stalls")),
             ],
         };
-        (named(&shorten(&it.node, 24), &engine(it)), numbers)
+        Row {
+            name: named(&shorten(&it.node, 24), &engine(it)),
+            cells: numbers,
+        }
     });
     let columns = [
-        ("bytes written", 14),
-        ("times", 8),
-        ("stored", 14),
-        ("read", 14),
-        ("a get", 9),
-        ("stalls", 8),
+        Column::new("bytes written", 14),
+        Column::new("times", 8),
+        Column::new("stored", 14),
+        Column::new("read", 14),
+        Column::new("a get", 9),
+        Column::new("stalls", 8),
     ];
-    table(
-        out,
-        (&named("", "engine"), &columns),
-        &rows.collect::<Vec<_>>(),
-    );
+    out.table(&named("", "engine"), &columns, &rows.collect::<Vec<_>>());
 }
 
 /// `1 version`, `2 versions`.
@@ -386,21 +359,21 @@ pub(crate) fn plural(count: u64, what: &str) -> String {
     }
 }
 
-fn warnings(out: &mut String, report: &Report) {
+pub(super) fn warnings(out: &mut Page, report: &Report) {
     if report.warnings.is_empty() {
         return;
     }
-    section(out, "Warnings");
+    out.section("Warnings");
     for warning in &report.warnings {
-        paragraph(out, "- ", warning);
+        out.paragraph("- ", warning);
     }
 }
 
-fn expectations(out: &mut String, report: &Report) {
+pub(super) fn expectations(out: &mut Page, report: &Report) {
     if report.expectations.is_empty() {
         return;
     }
-    section(out, "Expectations");
+    out.section("Expectations");
     for expectation in &report.expectations {
         let mark = match expectation.met {
             Some(true) => "met         ",
@@ -414,16 +387,16 @@ fn expectations(out: &mut String, report: &Report) {
             }
             None => format!("{}; found: {}", expectation.expect, expectation.found),
         };
-        paragraph(out, mark, &text);
+        out.paragraph(mark, &text);
     }
-    line(out, "");
+    out.line("");
     let status = report.exit_status();
     let words = if report.expectations_hold() {
         "The run did what the scenario expects"
     } else {
         "The run did not do what the scenario expects"
     };
-    line(out, &format!("{words} (exit status {status})."));
+    out.paragraph("", &format!("{words} (exit status {status})."));
 }
 
 pub(crate) fn section(out: &mut String, title: &str) {
@@ -447,10 +420,7 @@ pub(crate) fn paragraph_within(out: &mut String, columns: usize, first: &str, te
     let indent = width(first);
     let mut current = first.to_owned();
     let mut is_fresh = true;
-    for word in text
-        .split_whitespace()
-        .flat_map(|w| pieces(w, columns - indent))
-    {
+    for word in words(text).iter().flat_map(|w| pieces(w, columns - indent)) {
         let gap = usize::from(!is_fresh);
         if !is_fresh && width(&current) + gap + width(&word) > columns {
             line(out, &current);
@@ -464,6 +434,25 @@ pub(crate) fn paragraph_within(out: &mut String, columns: usize, first: &str, te
         is_fresh = false;
     }
     line(out, &current);
+}
+
+/// The words of a text. A time and its unit count as one, so that no line break separates them.
+fn words(text: &str) -> Vec<String> {
+    let mut words: Vec<String> = Vec::new();
+    for word in text.split_whitespace() {
+        let is_unit = matches!(
+            word.trim_end_matches(['.', ',', ';', ':', ')']),
+            "s" | "ms" | "µs"
+        );
+        match words.last_mut() {
+            Some(last) if is_unit && last.ends_with(|c: char| c.is_ascii_digit()) => {
+                last.push(' ');
+                last.push_str(word);
+            }
+            _ => words.push(word.to_owned()),
+        }
+    }
+    words
 }
 
 /// A word longer than a line is cut into lines.

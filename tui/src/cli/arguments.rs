@@ -11,6 +11,7 @@ use seedbed_scenarios::compare::Setting;
 use seedbed_scenarios::draw::{Around, Theme};
 use seedbed_scenarios::history::Value;
 use seedbed_scenarios::import;
+use seedbed_scenarios::report::WIDTH_MIN;
 use seedbed_scenarios::sweep::{Seeds, Shard};
 use seedbed_sim::Span;
 
@@ -31,6 +32,7 @@ const EXAMPLES: &str = "Examples:
 
 const RUN_EXAMPLES: &str = "Examples:
   seedbed run ddia/5-3
+  seedbed run ddia/5-3 --details --width 72
   seedbed run ddia/5-3 --seed 7 --format json
   seedbed run my.toml --trace run.jsonl
   seedbed run my.toml --trace run.json --trace-format chrome
@@ -119,6 +121,9 @@ pub enum Command {
         /// For people or for programs
         #[arg(long, value_enum, default_value_t)]
         format: Format,
+        /// How to lay out the text report
+        #[command(flatten)]
+        layout: ReportLayout,
         /// Write every event of the run to this file
         #[arg(long, value_name = "FILE")]
         trace: Option<PathBuf>,
@@ -328,6 +333,17 @@ An editor that knows it completes the fields of a scenario and marks mistakes. M
         /// The shell
         shell: clap_complete::Shell,
     },
+}
+
+/// How to lay out the text report of a run.
+#[derive(Args, Clone, Copy, Debug)]
+pub struct ReportLayout {
+    /// Print the full report: what the scenario teaches, every checker's story and every table
+    #[arg(long)]
+    pub details: bool,
+    /// Wrap the report at this width (default: the terminal's width, or 100 in a pipe or file)
+    #[arg(long, value_name = "COLUMNS", value_parser = parse_width)]
+    pub width: Option<usize>,
 }
 
 /// Which history, and what is asked of it.
@@ -557,6 +573,13 @@ fn guarantees() -> String {
 fn parse_seed(text: &str) -> Result<u64, String> {
     text.parse()
         .map_err(|_| format!("a seed is a whole number from 0 to {}", u64::MAX))
+}
+
+fn parse_width(text: &str) -> Result<usize, String> {
+    text.parse()
+        .ok()
+        .filter(|width| *width >= WIDTH_MIN)
+        .ok_or_else(|| format!("expected a number of columns, at least {WIDTH_MIN}"))
 }
 
 fn parse_size(text: &str) -> Result<Size, String> {

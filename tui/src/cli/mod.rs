@@ -43,7 +43,7 @@ use crate::update::Input;
 
 pub use draw::diagram;
 
-use arguments::{Arguments, Command, Enough, Format, TraceFormat};
+use arguments::{Arguments, Command, Enough, Format, ReportLayout, TraceFormat};
 use exit::Exit;
 use output::{OutputFile, is_closed_pipe, print, print_as, print_exactly, print_file};
 use source::Source;
@@ -120,6 +120,7 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
             which,
             seed,
             format,
+            layout,
             trace,
             trace_format,
             history,
@@ -140,7 +141,14 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
             if check_determinism && !is_the_same_twice(&source, seed.seed)? {
                 return Ok(Exit::NotAsExpected);
             }
-            report(&source, seed.seed, format, trace.as_ref(), history.as_ref())
+            report(
+                &source,
+                seed.seed,
+                format,
+                layout,
+                trace.as_ref(),
+                history.as_ref(),
+            )
         }
         Some(Command::Sweep {
             which,
@@ -274,6 +282,7 @@ fn report(
     source: &Source,
     seed: u64,
     format: Format,
+    layout: ReportLayout,
     trace: Option<&(OutputFile, TraceFormat)>,
     history: Option<&OutputFile>,
 ) -> anyhow::Result<Exit> {
@@ -297,8 +306,10 @@ fn report(
                 .try_for_each(|line| writeln!(out, "{line}"))
         })?;
     }
+    let width = layout.width.unwrap_or_else(output::width);
     let answer = match format {
-        Format::Text => report.to_text(),
+        Format::Text if layout.details => report.to_detailed_text(width),
+        Format::Text => report.to_short_text(width),
         Format::Json => report.to_json() + "\n",
     };
     print_as(format, &answer)?;

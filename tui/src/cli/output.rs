@@ -5,7 +5,7 @@ use std::io::{self, BufWriter, IsTerminal, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
-use seedbed_scenarios::visible;
+use seedbed_scenarios::{report, visible};
 
 use super::arguments::Format;
 
@@ -53,6 +53,14 @@ pub fn print_exactly(text: &str) -> anyhow::Result<()> {
     stdout.write_all(text.as_bytes())?;
     stdout.flush()?;
     Ok(())
+}
+
+/// The width at which to wrap standard output: the terminal's, or a fixed one so that pipes and files always get the same bytes.
+pub fn width() -> usize {
+    match io::stdout().is_terminal().then(crossterm::terminal::size) {
+        Some(Ok((columns, _))) if columns > 0 => usize::from(columns),
+        _ => report::WIDTH_DEFAULT,
+    }
 }
 
 /// Whether an error only means that the reader has seen enough.

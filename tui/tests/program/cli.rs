@@ -52,7 +52,37 @@ fn the_list_names_scenarios_that_can_be_shown_and_run() {
             scenario["teaches"].as_str().is_some_and(|t| !t.is_empty()),
             "{name}"
         );
-        bench.prints(&["run", name]);
+        let report = bench.prints(&["run", name, "--width", "40"]);
+        for line in report.lines().filter(|line| !line.starts_with("replay ")) {
+            assert!(line.chars().count() <= 40, "{name}: {line}");
+        }
+    }
+}
+
+#[test]
+fn the_short_report_keeps_the_lines_that_scripts_look_for() {
+    let bench = Bench::new();
+    let short = bench.prints("run ddia/5-3");
+    let detailed = bench.prints("run ddia/5-3 --details");
+    for start in [
+        "seed ",
+        "digest ",
+        "operations ",
+        "read-your-writes ",
+        "durability ",
+        "met ",
+        "The run did",
+    ] {
+        let line = detailed.lines().find(|line| line.starts_with(start));
+        assert!(short.contains(line.expect(start)), "{start}\n{short}");
+    }
+    let stories = |text: &str| text.matches("writes 55555").count();
+    assert_eq!((stories(&short), stories(&detailed)), (1, 2));
+    assert!(short.contains("seedbed explore ddia/5-3 --seed 1\n"));
+    assert!(detailed.contains("Storage") && !short.contains("Storage"));
+    for width in ["--width=39", "--width=-1", "--width=wide"] {
+        let error = bench.refuses(&["run", "ddia/5-3", width]);
+        assert!(error.contains("at least 40"), "{error}");
     }
 }
 

@@ -71,6 +71,7 @@ fn what_a_scenario_says_is_written_out() {
     );
     assert!(report.contains("a\\x1b[2J\\x9b1m"), "{report}");
     for arguments in [
+        "run my.toml --details",
         "sweep my.toml --seeds 1..3",
         "compare my.toml --set heartbeat=20ms,50ms --seeds 1..3",
         "shrink my.toml --seed 1",

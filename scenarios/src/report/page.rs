@@ -1,0 +1,174 @@
+//! Layout of a report at a given width: headings, paragraphs and tables that never run past the last column.
+
+use std::fmt::Write as _;
+
+use super::WIDTH_MIN;
+use super::text::{line, pad, paragraph_within, shorten, width};
+
+/// Text starts below its label if fewer columns than this are left beside the label.
+const BESIDE_LABEL_MIN: usize = 20;
+
+/// Spaces between the columns of a table.
+const GAP: usize = 2;
+
+/// A report that is being written.
+pub(super) struct Page {
+    text: String,
+    columns: usize,
+    parts: Vec<PartStart>,
+}
+
+struct PartStart {
+    title: String,
+    offset: usize,
+}
+
+/// A right-aligned column of a table.
+pub(super) struct Column {
+    title: &'static str,
+    /// Its width if the page has room and no cell needs more.
+    preferred_width: usize,
+}
+
+impl Column {
+    pub(super) const fn new(title: &'static str, preferred_width: usize) -> Self {
+        Self {
+            title,
+            preferred_width,
+        }
+    }
+}
+
+/// A row of a table. It may have fewer cells than the table has columns.
+pub(super) struct Row {
+    pub(super) name: String,
+    pub(super) cells: Vec<String>,
+}
+
+impl Page {
+    pub(super) fn new(columns: usize) -> Self {
+        Self {
+            text: String::new(),
+            columns: columns.max(WIDTH_MIN),
+            parts: Vec::new(),
+        }
+    }
+
+    pub(super) fn columns(&self) -> usize {
+        self.columns
+    }
+
+    pub(super) fn into_text(self) -> String {
+        self.text
+    }
+
+    /// The part with this title, from its heading to the next one.
+    pub(super) fn part(&self, title: &str) -> Option<String> {
+        let index = self.parts.iter().position(|part| part.title == title)?;
+        let next = self.parts.get(index + 1);
+        let end = next.map_or(self.text.len(), |part| part.offset);
+        let text = &self.text[self.parts[index].offset..end];
+        Some(format!("{}\n", text.trim_end()))
+    }
+
+    /// A line that is never wrapped.
+    pub(super) fn line(&mut self, text: &str) {
+        line(&mut self.text, text);
+    }
+
+    pub(super) fn heading(&mut self, title: &str, underline: &str) {
+        self.paragraph("", title);
+        self.line(&underline.repeat(width(title).min(self.columns)));
+    }
+
+    /// Starts a new part.
+    pub(super) fn section(&mut self, title: &str) {
+        self.line("");
+        self.parts.push(PartStart {
+            title: title.to_owned(),
+            offset: self.text.len(),
+        });
+        self.heading(title, "-");
+    }
+
+    /// Cuts the current part to `lines_max` lines, the last of which says how many were left out.
+    pub(super) fn truncate_part(&mut self, lines_max: usize) {
+        let start = self.parts.last().map_or(0, |part| part.offset);
+        let lines: Vec<usize> = self.text[start..]
+            .split_inclusive('\n')
+            .map(str::len)
+            .collect();
+        if lines.len() > lines_max {
+            let (kept, omitted) = lines.split_at(lines_max - 1);
+            self.text.truncate(start + kept.iter().sum::<usize>());
+            self.line(&format!("… and {} more lines", omitted.len()));
+        }
+    }
+
+    /// Wrapped text that hangs beside its label, or below it if the label leaves too little room.
+    pub(super) fn paragraph(&mut self, label: &str, text: &str) {
+        let needed = width(text).clamp(1, BESIDE_LABEL_MIN);
+        if width(label) + needed <= self.columns {
+            paragraph_within(&mut self.text, self.columns, label, text);
+            return;
+        }
+        if width(label.trim_end()) <= self.columns {
+            self.line(label);
+        } else {
+            self.paragraph("", label);
+        }
+        if !text.is_empty() {
+            self.paragraph("    ", text);
+        }
+    }
+
+    /// A table. If it is too wide, its columns move closer together; those that still don't fit continue in a table below.
+    pub(super) fn table(&mut self, names_title: &str, columns: &[Column], rows: &[Row]) {
+        let header = Row {
+            name: names_title.to_owned(),
+            cells: columns.iter().map(|it| it.title.to_owned()).collect(),
+        };
+        let has_header = columns.iter().any(|it| !it.title.is_empty());
+        let header = has_header.then_some(&header);
+        let names = rows.iter().map(|row| width(&row.name)).max().unwrap_or(0);
+        let widths_at_least = |least: fn(&Column) -> usize| -> Vec<usize> {
+            (0..columns.len())
+                .map(|index| {
+                    rows.iter()
+                        .filter_map(|row| row.cells.get(index))
+                        .map(|cell| width(cell) + GAP)
+                        .fold(least(&columns[index]), usize::max)
+                })
+                .collect()
+        };
+        let mut widths = widths_at_least(|column| column.preferred_width);
+        if names + widths.iter().sum::<usize>() > self.columns {
+            widths = widths_at_least(|column| width(column.title) + GAP);
+        }
+        let widest = widths.iter().copied().max().unwrap_or(0);
+        let names = names.min(self.columns.saturating_sub(widest)).max(1);
+
+        let mut first = 0;
+        while first < widths.len() {
+            let count = count_fitting(&widths[first..], self.columns - names).max(1);
+            if first > 0 {
+                self.line("");
+            }
+            for row in header.into_iter().chain(rows) {
+                let mut text = pad(&shorten(row.name.trim_end(), names), names);
+                for (cell, width) in row.cells.iter().zip(&widths).skip(first).take(count) {
+                    let _ = write!(text, "{cell:>width$}");
+                }
+                self.line(&text);
+            }
+            first += count;
+        }
+    }
+}
+
+/// How many of the leading columns fit into `room`.
+fn count_fitting(widths: &[usize], room: usize) -> usize {
+    (1..=widths.len())
+        .take_while(|&count| widths[..count].iter().sum::<usize>() <= room)
+        .count()
+}

@@ -1,0 +1,165 @@
+//! The short report: what happened, the verdicts, and only the tables that help to explain them.
+
+use super::page::Page;
+use super::text::{self, plural};
+use super::{Report, VerdictReport, leaders, sections};
+use crate::bounds::{self, Measured};
+use crate::sweep::replay_command;
+
+/// A nemesis injects dozens of faults; the detailed report lists them all.
+const FAULTS_SHOWN: usize = 6;
+
+/// A protocol's own section can list hundreds of versions or conflicts.
+const SECTION_LINES_MAX: usize = 16;
+
+/// The tables that nearly every run has, and that the short report therefore shows only for a reason.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Table {
+    Latency,
+    Lag,
+    Clients,
+    Storage,
+}
+
+pub(super) fn render(report: &Report, columns: usize) -> Page {
+    let mut page = Page::new(columns);
+    let out = &mut page;
+    out.heading(&report.title, "=");
+    what_happened(out, report);
+    text::verdicts(out, report);
+    text::faults(out, report, FAULTS_SHOWN);
+    leaders::failovers(out, report);
+    text::divergence(out, report);
+    for section in &report.sections {
+        sections::render(out, std::slice::from_ref(section));
+        out.truncate_part(SECTION_LINES_MAX);
+    }
+    for table in relevant_tables(report) {
+        match table {
+            Table::Latency => text::latencies(out, report),
+            Table::Lag => text::lag(out, report),
+            Table::Clients => text::measures(out, report),
+            Table::Storage => text::storage(out, report),
+        }
+    }
+    text::warnings(out, report);
+    text::expectations(out, report);
+    text::identity(out, report);
+    // A command that is broken across lines can't be pasted.
+    let replay = replay_command(&report.scenario, report.seed);
+    out.line(&format!("{}{replay}", text::label("replay")));
+    out.paragraph(&text::label("full report"), "add --details");
+    page
+}
+
+fn what_happened(out: &mut Page, report: &Report) {
+    out.section("What happened");
+    let anomalies = anomalies(&report.verdicts);
+    if anomalies.is_empty() {
+        let open = report.verdicts.iter().filter(|it| it.holds.is_none());
+        let outcome = match open.count() as u64 {
+            0 => "No check found a violation.".to_owned(),
+            open => format!(
+                "No check found a violation, but {} reached no verdict.",
+                plural(open, "check")
+            ),
+        };
+        out.paragraph("", &outcome);
+        out.line("");
+    }
+    for anomaly in &anomalies {
+        text::story(out, anomaly[0]);
+        for other in &anomaly[1..] {
+            // A violation that shows at another moment is a consequence that the story has not mentioned.
+            let text = if other.at_ms == anomaly[0].at_ms {
+                format!("This also violates {}.", other.check)
+            } else {
+                format!("This also violates {}: {}.", other.check, other.summary)
+            };
+            out.paragraph("  ", &text);
+        }
+        out.line("");
+    }
+    text::operations(out, report);
+    if !report.expectations_hold() {
+        out.paragraph(&text::label("ended"), &report.ended);
+    }
+}
+
+/// The violated verdicts, grouped by the anomaly that they found, earliest first. The first of each group tells the story.
+fn anomalies(verdicts: &[VerdictReport]) -> Vec<Vec<&VerdictReport>> {
+    let mut groups: Vec<Vec<&VerdictReport>> = Vec::new();
+    for verdict in verdicts.iter().filter(|it| it.holds == Some(false)) {
+        match groups
+            .iter_mut()
+            .find(|group| group.iter().any(|it| is_same_anomaly(it, verdict)))
+        {
+            Some(group) => group.push(verdict),
+            None => groups.push(vec![verdict]),
+        }
+    }
+    groups.sort_by_key(|group| group[0].at_ms.map(text::nanos));
+    groups
+}
+
+/// Two checkers found the same anomaly if one's evidence is part of the other's, or if one operation revealed both violations.
+fn is_same_anomaly(one: &VerdictReport, other: &VerdictReport) -> bool {
+    let revealed_both = one.at_ms == other.at_ms
+        && one
+            .witness
+            .iter()
+            .any(|it| it.completed_ms == one.at_ms && other.witness.contains(it));
+    let is_within = |part: &VerdictReport, whole: &VerdictReport| {
+        !part.witness.is_empty() && part.witness.iter().all(|it| whole.witness.contains(it))
+    };
+    revealed_both || is_within(one, other) || is_within(other, one)
+}
+
+fn relevant_tables(report: &Report) -> Vec<Table> {
+    let expected: Vec<Table> = report
+        .expectations
+        .iter()
+        .filter_map(|it| table_of_measure(it.expect.split(' ').next()?))
+        .collect();
+    let uneventful = expected.is_empty()
+        && report.failovers.is_empty()
+        && report.sections.is_empty()
+        && report.verdicts.iter().all(|it| it.holds != Some(false));
+    let explains_the_run = |table: Table| match table {
+        Table::Latency => uneventful,
+        Table::Lag => uneventful || follower_answered_a_witness(report),
+        Table::Clients => {
+            report.availability.outages > 0 || report.loss.is_some_and(|loss| loss.lost > 0)
+        }
+        Table::Storage => false,
+    };
+    [Table::Latency, Table::Lag, Table::Clients, Table::Storage]
+        .into_iter()
+        .filter(|table| expected.contains(table) || explains_the_run(*table))
+        .collect()
+}
+
+/// The table that puts a measure in context. An expectation on a measure begins with the measure's name.
+fn table_of_measure(name: &str) -> Option<Table> {
+    match bounds::find(name)?.of {
+        Measured::Operations(_) => Some(Table::Latency),
+        // Failovers and differing keys are shown whenever there are any.
+        Measured::Run(_) if name.starts_with("failover") || name == "differing-keys" => None,
+        Measured::Run(_) => Some(Table::Clients),
+        Measured::Replica(_) => match name.split('-').next() {
+            Some("lag" | "log" | "copies" | "sent") => Some(Table::Lag),
+            Some("restarts") => None,
+            _ => Some(Table::Storage),
+        },
+    }
+}
+
+fn follower_answered_a_witness(report: &Report) -> bool {
+    report
+        .verdicts
+        .iter()
+        .flat_map(|verdict| &verdict.witness)
+        .filter(|operation| operation.f == "read")
+        .filter_map(|operation| operation.node.as_ref())
+        .any(|node| report.lag.iter().any(|lag| lag.node == *node))
+}
