@@ -6,7 +6,7 @@
 //!
 //! ```text
 //!   SETTINGS ──► reader of files ──► options ──► writer of files, shrinking
-//!        └─────► tables in the documentation
+//!        └─────► JSON Schema, reference tables of the book
 //! ```
 //!
 //! Bounds keep out what no replica can work with; within them some choices are bad ones, which is what there is to learn. What
@@ -22,7 +22,7 @@ use crate::kv::Level;
 pub struct Setting<O: 'static> {
     /// Its name in files, the unit last where it has no type of its own.
     pub name: &'static str,
-    /// One line on it, without what it is by default.
+    /// Its description in the book and the JSON Schema, without its default.
     pub about: &'static str,
     /// What it can be, and where it is.
     pub form: Form<O>,
@@ -76,6 +76,8 @@ pub enum Form<O: 'static> {
     },
     /// Something that takes more than a value to say, such as whom a leader waits for: its protocol's reader knows how.
     Structured {
+        /// The default, for the documentation: a TOML value in backticks, or a phrase.
+        default: &'static str,
         /// Whether two options have the same.
         is_alike: fn(&O, &O) -> bool,
         /// Makes it what it is in the second.
@@ -233,11 +235,12 @@ macro_rules! level {
 
 /// A field of the options that takes more than a value to say.
 macro_rules! structured {
-    ($name:literal, $about:literal, $field:ident) => {
+    ($name:literal, $about:literal, $default:literal, $field:ident) => {
         Setting {
             name: $name,
             about: $about,
             form: Form::Structured {
+                default: $default,
                 is_alike: |one, other| one.$field == other.$field,
                 take_over: |options, standard| options.$field = standard.$field.clone(),
             },

@@ -101,7 +101,7 @@ const DURABILITIES: [Durability; 3] = [Durability::EachWrite, Durability::Group,
 
 const DURABILITY: Setting = Setting {
     name: "durability",
-    about: "when writes become durable: `group` when the replica syncs its engine, `each-write` before each returns, `never`",
+    about: "when writes become durable: when the replica syncs its engine (`group`), before each write returns (`each-write`), or `never`",
     goes_with: None,
     form: SettingForm::Word {
         words: &["each-write", "group", "never"],
@@ -134,13 +134,13 @@ pub(super) const HASH: &[Setting] = &[
     DURABILITY,
     number!(
         "segment_bytes",
-        "a segment of so many bytes is frozen",
+        "the size at which a segment is frozen",
         128..=GIB,
         hash.segment_bytes
     ),
     number!(
         "merge_dead_percent",
-        "segments of which so much is dead are merged",
+        "the share of dead data at which segments are merged",
         1..=100,
         hash.merge_dead_percent
     ),
@@ -151,43 +151,43 @@ pub(super) const LSM: &[Setting] = &[
     DURABILITY,
     number!(
         "memtable_bytes",
-        "a memtable of so many bytes is frozen, to become a table",
+        "the size at which a memtable is frozen, to be flushed to a table",
         128..=GIB,
         lsm.memtable_bytes
     ),
     number!(
         "frozen_memtables_max",
-        "so many may wait to become tables; at one more the writer waits",
+        "how many frozen memtables may await a flush; one more stalls the writer",
         1..=1000,
         lsm.frozen_max
     ),
     number!(
         "table_bytes",
-        "compaction begins another table at so many bytes",
+        "the size at which compaction starts a new table",
         256..=GIB,
         lsm.table_bytes
     ),
     number!(
         "block_bytes",
-        "a block of a table is finished at so many bytes",
+        "the size at which a table starts a new block",
         64..=1024 * KIB,
         lsm.block_bytes
     ),
     number!(
         "restart_interval",
-        "in a block, one key of so many is written whole",
+        "the distance, in keys, between keys of a block that are stored in full",
         1..=1000,
         lsm.restart_interval
     ),
     number!(
         "bloom_bits_per_key",
-        "bits of Bloom filter for each key; 0: no filters",
+        "the Bloom filter's bits per key; 0 disables filters",
         0..=64,
         lsm.bloom_bits_per_key
     ),
     Setting {
         name: "compression",
-        about: "how blocks are packed: `lz4` or `none`",
+        about: "how blocks are compressed",
         goes_with: None,
         form: SettingForm::Word {
             words: &["none", "lz4"],
@@ -197,37 +197,37 @@ pub(super) const LSM: &[Setting] = &[
     },
     number!(
         "compression_from_level",
-        "tables of this level and deeper ones are packed",
+        "the first level whose tables are compressed",
         0..=64,
         lsm.compression_from_level
     ),
     number!(
         "cache_bytes",
-        "blocks of so many bytes are kept in memory",
+        "the size of the block cache",
         0..=GIB,
         lsm.cache_bytes
     ),
     number!(
         "transfer_bytes",
-        "compaction reads and writes about so many bytes at once",
+        "the approximate size of each read and write during compaction",
         256..=64 * 1024 * KIB,
         lsm.transfer_bytes
     ),
     number!(
         "stall_runs",
-        "at so many sorted runs the writer waits for compaction",
+        "the number of sorted runs at which the writer waits for compaction",
         2..=1_000_000,
         lsm.stall_runs
     ),
     number!(
         "kept_log_bytes",
-        "so much log is kept for log shipping after its memtables became tables",
+        "how much log is kept for log shipping after its memtables are flushed",
         0..=1024 * GIB,
         lsm.kept_log_bytes
     ),
     Setting {
         name: "compaction",
-        about: "which tables are merged: `levelled`, `size-tiered`, or none: `never`",
+        about: "the policy that chooses which tables to merge",
         goes_with: None,
         form: SettingForm::Word {
             words: &["levelled", "size-tiered", "never"],
@@ -241,7 +241,7 @@ pub(super) const LSM: &[Setting] = &[
     },
     of_policy!(
         "level0_runs",
-        "at so many runs level 0 is merged into level 1",
+        "the number of runs at which level 0 is merged into level 1",
         1..=1000,
         "levelled",
         Levelled,
@@ -249,7 +249,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
     of_policy!(
         "level1_bytes",
-        "how large level 1 may be",
+        "the size limit of level 1",
         256..=1024 * GIB,
         "levelled",
         Levelled,
@@ -257,7 +257,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
     of_policy!(
         "level_growth",
-        "how many times as large each further level may be",
+        "the factor by which the size limit grows with each further level",
         2..=1000,
         "levelled",
         Levelled,
@@ -265,7 +265,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
     of_policy!(
         "tier_runs_min",
-        "so many neighbours of about one size are merged",
+        "how many adjacent runs of similar size trigger a merge",
         2..=1000,
         "size-tiered",
         Tiered,
@@ -273,7 +273,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
     of_policy!(
         "tier_ratio_percent",
-        "a run is of about the size of newer ones if it has no more than so much above their sum",
+        "how far a run may exceed the total size of the newer runs and still count as similar",
         0..=1000,
         "size-tiered",
         Tiered,
@@ -281,7 +281,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
     of_policy!(
         "tier_space_percent",
-        "everything is merged when all but the oldest run have so much of its bytes",
+        "the total size of the newer runs, relative to the oldest, at which all runs are merged",
         1..=10_000,
         "size-tiered",
         Tiered,
@@ -289,7 +289,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
     of_policy!(
         "tier_runs_max",
-        "more runs than this are merged whatever their sizes",
+        "the number of runs beyond which runs are merged regardless of size",
         2..=1_000_000,
         "size-tiered",
         Tiered,
@@ -302,25 +302,25 @@ pub(super) const BTREE: &[Setting] = &[
     DURABILITY,
     number!(
         "pool_pages",
-        "so many pages of 4,096 bytes are kept in memory",
+        "how many 4,096-byte pages are kept in memory",
         1..=1024 * KIB,
         btree.pool_pages
     ),
     number!(
         "checkpoint_log_bytes",
-        "after so much log a checkpoint is due, in a tree of up to 16 MiB",
+        "how much log triggers a checkpoint, in a tree of up to 16 MiB",
         1..=1024 * GIB,
         btree.checkpoint_log_bytes
     ),
     number!(
         "log_kept_bytes",
-        "so much log that redo does not need is kept for log shipping",
+        "how much log is kept for log shipping once recovery no longer needs it",
         0..=1024 * GIB,
         btree.log_kept_bytes
     ),
     Setting {
         name: "full_page_images",
-        about: "whether the first change of a page after a checkpoint puts the whole page into the log",
+        about: "whether the first change to a page after a checkpoint logs the whole page",
         goes_with: None,
         form: SettingForm::Flag {
             get: |options| options.btree.full_page_images,
@@ -332,7 +332,7 @@ pub(super) const BTREE: &[Setting] = &[
 /// Of the copy-on-write B-tree, whose syncs are commits whatever its durability.
 pub(super) const COW: &[Setting] = &[number!(
     "pool_pages",
-    "so many pages of 4,096 bytes are kept in memory",
+    "how many 4,096-byte pages are kept in memory",
     1..=1024 * KIB,
     cow.pool_pages
 )];

@@ -3,12 +3,14 @@
 use seedbed_protocols::settings::{Form, Setting};
 
 use crate::file::reader::{Table, Value};
+use crate::file::reference::code;
+use crate::file::reference::descriptions::FieldDoc;
 use crate::file::write::{inline, text};
 
 /// Reads all that a table says of them. What takes more than a value to say is for the family to read.
-pub(crate) fn read<O>(table: &Table<'_>, settings: &'static [Setting<O>], options: &mut O) {
+pub(crate) fn read<O: Clone>(table: &Table<'_>, settings: &'static [Setting<O>], options: &mut O) {
     for setting in settings {
-        table.describe(setting.name, setting.about);
+        table.describe(|| document(setting, options));
         if !matches!(setting.form, Form::Structured { .. })
             && let Some(value) = table.optional(setting.name)
         {
@@ -17,7 +19,16 @@ pub(crate) fn read<O>(table: &Table<'_>, settings: &'static [Setting<O>], option
     }
 }
 
-fn read_one<O>(value: &Value<'_>, setting: &'static Setting<O>, options: &mut O) {
+/// The description and default of a setting that has not been read into `options` yet.
+fn document<O: Clone>(setting: &Setting<O>, options: &O) -> FieldDoc {
+    let default = match setting.form {
+        Form::Structured { default, .. } => Some(default.to_owned()),
+        _ => written(setting, options).as_deref().map(code),
+    };
+    FieldDoc::of_setting(setting.name, setting.about, default)
+}
+
+fn read_one<O: Clone>(value: &Value<'_>, setting: &'static Setting<O>, options: &mut O) {
     match setting.form {
         Form::Number { min, max, set, .. } => {
             if let Some(number) = value.integer(min..=max) {
@@ -51,6 +62,7 @@ fn read_one<O>(value: &Value<'_>, setting: &'static Setting<O>, options: &mut O)
                     set(options, Some(place));
                 }
                 for setting in with {
+                    table.describe(|| document(setting, options));
                     if let Some(value) = table.optional(setting.name) {
                         match has_meaning(setting, options) {
                             true => read_one(&value, setting, options),
@@ -122,91 +134,4 @@ fn written<O: Clone>(setting: &Setting<O>, options: &O) -> Option<String> {
         Form::Level { get, .. } => text::level(get(options)),
         Form::Structured { .. } => return None,
     })
-}
-
-#[cfg(test)]
-mod tests {
-    use seedbed_protocols::replication::single_leader::{ARBITER, Arbitration};
-    use seedbed_protocols::replication::{chain, leaderless, multi_leader, single_leader, tables};
-    use seedbed_sim::Span;
-
-    use super::*;
-    use crate::families;
-
-    /// What a setting is where a file leaves it out, as the page says it; `None` where that takes more than a value.
-    fn default<O: Clone>(setting: &Setting<O>, standard: &O) -> Option<String> {
-        let none = "none".to_owned();
-        Some(match setting.form {
-            Form::Number { get, .. } => get(standard).map_or(none, |it| it.to_string()),
-            Form::Duration { get, .. } => match get(standard) {
-                // None can be that short: it has to be given.
-                Some(Span::ZERO) => "needed".to_owned(),
-                span => span.map_or(none, |it| text::duration(it).replace('"', "")),
-            },
-            Form::Flag { get, .. } => get(standard).to_string(),
-            Form::Word { words, get, .. } => {
-                get(standard).map_or(none, |it| words()[it].to_owned())
-            }
-            Form::Level { get, .. } => get(standard).to_string(),
-            Form::Structured { .. } => return None,
-        })
-    }
-
-    /// The settings that the page on scenario files lacks, or of which it says something else.
-    fn missing<O: Clone>(settings: &[Setting<O>], standard: &O) -> Vec<String> {
-        let page = include_str!("../../../book/src/scenario-files.md");
-        let mut missing = Vec::new();
-        for setting in settings {
-            let (name, about) = (setting.name, setting.about);
-            let default = default(setting, standard);
-            let is_row = |line: &&str| {
-                let mut cells = line.split(" | ");
-                cells.next() == Some(&format!("| `{name}`"))
-                    && cells
-                        .next()
-                        .is_some_and(|it| default.as_ref().is_none_or(|default| it == default))
-                    && cells.next().is_some_and(|it| it.starts_with(about))
-            };
-            if !page.lines().any(|line| is_row(&line)) {
-                missing.push(format!(
-                    "| `{name}` | {} | {about} |",
-                    default.unwrap_or_default()
-                ));
-            }
-            if let Form::Word {
-                words, set, with, ..
-            } = setting.form
-            {
-                for more in with {
-                    let with_each_word = (0..words().len()).map(|place| {
-                        let mut options = standard.clone();
-                        set(&mut options, Some(place));
-                        options
-                    });
-                    let mut with_each_word = with_each_word.filter(|it| has_meaning(more, it));
-                    let options = with_each_word.next().expect("it goes with a word");
-                    missing.extend(self::missing(std::slice::from_ref(more), &options));
-                }
-            }
-        }
-        missing
-    }
-
-    /// The page for people has every setting, with what it is by default and what it means, as declared.
-    #[test]
-    fn the_page_on_scenario_files_has_every_setting_of_protocols() {
-        let missing = [
-            missing(
-                single_leader::SETTINGS,
-                &families::single_leader::standard(),
-            ),
-            missing(chain::SETTINGS, &families::chain::standard()),
-            missing(tables::SETTINGS, &families::tables::standard()),
-            missing(leaderless::SETTINGS, &families::leaderless::standard()),
-            missing(multi_leader::SETTINGS, &families::multi_leader::standard()),
-            missing(ARBITER, &Arbitration::after(Span::ZERO)),
-        ];
-        let missing = missing.concat().join("\n");
-        assert!(missing.is_empty(), "the page lacks\n{missing}");
-    }
 }

@@ -6,6 +6,7 @@ use std::ops::Range;
 
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 
+use super::reference::descriptions::FieldDoc;
 use crate::visible;
 
 /// No more problems than this are told of one file; the rest are counted.
@@ -267,8 +268,8 @@ pub(crate) struct Grammar {
     pub(super) required: Vec<(Range<usize>, &'static str)>,
     /// Fields that say what kind of table it is, and so which others it may have, by the places of their tables.
     pub(super) kinds: Vec<(Range<usize>, &'static str)>,
-    /// One line on fields, by the places of their tables.
-    pub(super) abouts: Vec<(Range<usize>, &'static str, &'static str)>,
+    /// The declared settings, by the places of their tables.
+    pub(super) settings: Vec<(Range<usize>, FieldDoc)>,
     /// What values may be, by their places.
     pub(super) shapes: Vec<(Range<usize>, Shape)>,
     /// The catalogs of words that fields were read with, and the word that each holds.

@@ -7,6 +7,8 @@ use seedbed_protocols::storage::{
 };
 
 use super::reader::{Table, Value};
+use super::reference::code;
+use super::reference::descriptions::FieldDoc;
 
 /// The most entries between two slices of background work, or two checkpoints.
 pub(crate) const ENTRIES_MAX: u64 = 1_000_000_000;
@@ -38,7 +40,7 @@ fn read_engine(value: &Value<'_>) -> Option<(EngineKind, EngineOptions)> {
     let kind = table.kind("kind", &engines())?;
     let mut options = EngineOptions::default();
     for setting in kind.entry().settings {
-        table.describe(setting.name, setting.about);
+        table.describe(|| document(setting, kind.entry().settings));
         if let Some(value) = table.optional(setting.name) {
             read_setting(&value, setting, &mut options);
         }
@@ -51,6 +53,26 @@ fn read_engine(value: &Value<'_>) -> Option<(EngineKind, EngineOptions)> {
 fn engines() -> Vec<(&'static str, EngineKind)> {
     let all = storage::CATALOG.iter();
     all.map(|entry| (entry.name, entry.kind)).collect()
+}
+
+/// The description and default of a setting. `all` are the settings of its engine.
+fn document(setting: &Setting, all: &[Setting]) -> FieldDoc {
+    let mut options = EngineOptions::default();
+    let mut about = setting.about.to_owned();
+    if let Some((other, word)) = setting.goes_with
+        && let Some(selector) = all.iter().find(|it| it.name == other)
+        && let SettingForm::Word { words, set, .. } = selector.form
+        && let Some(place) = words.iter().position(|it| *it == word)
+    {
+        set(&mut options, place);
+        about += &format!(". Only with `{other} = {}`", quoted_word(word));
+    }
+    let default = match setting.form {
+        SettingForm::Number { get, .. } => get(&options).map(|it| it.to_string()),
+        SettingForm::Flag { get, .. } => Some(get(&options).to_string()),
+        SettingForm::Word { words, get, .. } => Some(quoted_word(words[get(&options)])),
+    };
+    FieldDoc::of_setting(setting.name, &about, default.as_deref().map(code))
 }
 
 fn read_setting(value: &Value<'_>, setting: &Setting, options: &mut EngineOptions) {

@@ -190,87 +190,7 @@
 //! times_that_of = "follower-1"     # optional: times what is measured at that replica
 //! ```
 //!
-//! `sequential` and `linearizable` may name a `model`, one of [`models`](crate::checkers::models) that knows everything that
-//! clients do.
-//!
-//! `routing` is a name, or a table with the name as its `strategy` and these fields, all optional:
-//!
-//! | strategy | reads go to | fields |
-//! |---|---|---|
-//! | `leader` | the leader | |
-//! | `any-follower` | a follower drawn anew for each | `elsewhere_after` |
-//! | `sticky-follower` | the follower that a hash of the user chooses | `elsewhere_after` |
-//! | `own-data-at-leader` | the leader, where a part of the key (`users/1234/picture`) is the user's name; else followers | `followers`, `elsewhere_after` |
-//! | `leader-after-write` | the leader for a while after a write of the client's own; else followers | `for` (1 s), `followers`, `elsewhere_after` |
-//! | `lag-cap` | a follower that is known not to be further behind; else the leader | `lag_max` (500 ms), `ask_every` (a tenth of it), `followers`, `elsewhere_after` |
-//! | `token` | a follower that has got as far as the client has seen; else, after a while, the leader | `patience` (50 ms), `shared` (false), `followers`, `elsewhere_after` |
-//!
-//! With `shared`, all clients of a user share how far they have seen, through a `[[service]]` of the kind `token-store`.
-//! `followers` is `any` (default) or `sticky`. A client that has waited for `elsewhere_after` asks the next follower, and where
-//! it is sticky stays with that.
-//!
-//! With `protocol = "tables"` replicas hold tables of rows, and clients may execute statements about them:
-//!
-//! ```toml
-//! [cluster]
-//! protocol = "tables"
-//! log = "rows"                     # optional: what the log holds: statements, statements-with-values, mixed, rows, engine,
-//!                                  # triggers; besides, `leader` and `heartbeat`, and what all clusters have
-//!
-//! [[step]]
-//! at = "10ms"
-//! client = "shop"
-//! do = "execute"                   # one transaction
-//! statement = "UPDATE orders SET state = 'late' WHERE due < NOW()"
-//!
-//! [[load]]
-//! name = "orders"                  # in the place of reads_percent, deletes_percent, missing_percent and value_bytes:
-//! statements = ["INSERT INTO orders (item) VALUES ('{value}')", "DELETE FROM orders WHERE id = {key}"]
-//! ```
-//!
-//! A load executes its statements in turn. `{key}` stands for the number of a key, chosen as `keys` says, and `{value}` for a text
-//! that no other operation has. [`statement`](seedbed_protocols::replication::tables::statement) is the chapter on the language.
-//!
-//! | fault | fields |
-//! |---|---|
-//! | `crash`, `pause` | `node` |
-//! | `crash-at-disk-operation` | `node`, `operation` (from 1) |
-//! | `cut` | `between`, or `from` and `to`; `in_flight` is `lost` (default) or `held` |
-//! | `partition` | `in_flight`, and one of: `sides`, arrays of nodes or sites; `site`; `blocked`, an array of `{ from, to }`; or |
-//! | | `shape` (see [`PartitionShape`](seedbed_sim::PartitionShape)), with `nodes` (the replicas), `order` (`listed` or `random`), `node` |
-//! | `delay` | `between`, or `from` and `to`; `extra` |
-//! | `jitter` | `between`, or `from` and `to`; `extra`, a distribution |
-//! | `loss`, `duplicate`, `corrupt` | `between`, or `from` and `to`; `per_million` |
-//! | `reorder` | `between`, or `from` and `to`; `per_million`, `by` |
-//! | `rate-limit` | `between`, or `from` and `to`; `bytes_per_second`, `queue_bytes` (optional: 65,536) |
-//! | `bursts` | `between`, or `from` and `to`; `correlation_per_million` |
-//! | `clock-offset` | `node`, `offset`, which may be negative |
-//! | `clock-drift` | `node`, `ppm`, above -1,000,000 |
-//! | `clock-jump` | `node`, `by`, which may be negative |
-//! | `clock-strobe` | `node`, `by`, `every` |
-//! | `clock-freeze`, `replace`, `leave`, `join` | `node` |
-//! | `crash-after-send` | `node`, `message` (its kind: any), `number` (1) |
-//! | `crash-after-note` | `node`, `note` (its kind: any), `number` (1) |
-//! | `site-down` | `site`, or `nodes` |
-//! | `slow` | `node`, `factor` |
-//! | `disk-crash-state` | `node`, `crash`, a policy as in `disk` |
-//! | `bit-rot` | `node`, `files` (a pattern with `*`; default: all), `bits` (1), `offset` (anywhere) |
-//! | `truncated-file` | `node`, `files`, `bytes` |
-//! | `misdirected-write`, `lost-write`, `stale-read`, `read-error`, `write-error`, `sync-error`, `lying-sync` | `node`, `files`, `per_million` (always), `count` (without end) |
-//! | `disk-full` | `node`, `free_bytes` (0) |
-//! | `slow-disk`, `slow-sync` | `node`, `percent` |
-//! | `stalled-disk` | `node`, `for` |
-//!
-//! | distribution | fields |
-//! |---|---|
-//! | `fixed` | `value` |
-//! | `uniform` | `low`, `high` |
-//! | `normal` | `mean`, `deviation` |
-//! | `log-normal` | `median`, `sigma` |
-//! | `exponential` | `mean` |
-//! | `pareto` | `minimum`, `shape` |
-//! | `mixture` | `of`, an array of distributions, each with a `weight` |
-//! | `table` | `points`, pairs of a percentage and what that share does not exceed, from 0 to 100 |
+//! The book's scenario reference lists every field. Its tables come from [`mod@reference`].
 //!
 //! Parsing takes text and opens no file. The other way, [`write()`] makes the text of a file of a scenario.
 
@@ -283,6 +203,7 @@ mod disk_faults;
 pub(crate) mod duration;
 pub(crate) mod engine;
 mod fault;
+mod format;
 mod load;
 mod message;
 pub mod model;
@@ -293,6 +214,7 @@ mod network;
 mod partition;
 mod placement;
 pub(crate) mod reader;
+pub mod reference;
 mod routing;
 mod schema;
 pub(crate) mod script;

@@ -15,6 +15,7 @@ use super::diagnostic::{Problem, Problems, Shape};
 use super::duration::{self, DURATION_NANOS_MAX, DURATION_SHAPE};
 use super::model::RequestLevel;
 use super::near::{alternatives, either, quoted};
+use super::reference::descriptions::FieldDoc;
 use super::synonyms::meant;
 
 /// A table of the file. Which fields it may have is what it was asked for until [`finish`](Table::finish).
@@ -109,10 +110,10 @@ impl<'a> Table<'a> {
         self.required_as(field, || assignment(field, catalog.iter().map(|it| it.0)))
     }
 
-    /// Says what a field is, for those who read a schema.
-    pub(crate) fn describe(&self, field: &'static str, about: &'static str) {
+    /// Documents a declared setting, for the schema and the book.
+    pub(crate) fn describe(&self, setting: impl FnOnce() -> FieldDoc) {
         self.problems
-            .note(|grammar| grammar.abouts.push((self.span(), field, about)));
+            .note(|grammar| grammar.settings.push((self.span(), setting())));
     }
 
     /// Says that the word in a field decides which others there are.
@@ -378,11 +379,11 @@ impl<'a> Value<'a> {
 
     /// How many replicas must answer: their number, or the name of a level.
     pub(crate) fn level(&self) -> Option<RequestLevel> {
+        let most = u32::try_from(REPLICAS_MAX).expect("a small number");
+        self.can_be(|| Shape::Integer(1, i128::from(most)));
         if self.value.get_ref().is_str() {
             return self.one_of(RequestLevel::CATALOG);
         }
-        let most = u32::try_from(REPLICAS_MAX).expect("a small number");
-        self.can_be(|| Shape::Integer(1, i128::from(most)));
         if !self.value.get_ref().is_integer() {
             let names = alternatives(RequestLevel::CATALOG.iter().map(|(name, _)| *name));
             self.wrong_type(&format!("a number of replicas, or one of {names}"));

@@ -1,4 +1,4 @@
-//! The settings of a chain that files have, each said once. See [`settings`](crate::settings).
+//! The settings of a chain, declared once. See [`settings`](crate::settings).
 
 use super::config::{Reads, Settings};
 use crate::replication::CHECKPOINT_ENTRIES_MAX;
@@ -15,29 +15,29 @@ fn place(reads: Reads) -> usize {
     }
 }
 
-/// All of them, in the order in which files have them.
+/// All settings, in the order in which they are written to a file.
 pub const SETTINGS: &[Setting<Settings>] = &[
     duration!(
         "heartbeat",
-        "how often replicas report to the master, and how long one has nothing to send before it says so to the next",
+        "how often a replica reports to the master and, when it has nothing to send, to its successor",
         heartbeat
     ),
     number!(
         "checkpoint_entries",
-        "after so many applied entries a replica makes its engine durable",
+        "how many entries a replica applies before it makes its engine durable",
         1..=CHECKPOINT_ENTRIES_MAX,
         checkpoint_every
     ),
     Setting {
         name: "reads",
-        about: "who answers reads: the `tail`, any replica that asks the tail where it has to (`anywhere`), or any from what it has (`relaxed`)",
+        about: "which replica answers a read. `tail`: the tail. `anywhere`: a random replica, which consults the tail if necessary. `relaxed`: a random replica, from its own state",
         form: Form::Word {
             words: || READS.iter().map(|it| it.name()).collect(),
             get: |settings| Some(place(settings.reads)),
             set: |settings, place| settings.reads = READS[place.expect("somebody answers")],
             with: &[Setting {
                 name: "versions",
-                about: "only `relaxed` reads show versions that are not acknowledged, so many at most",
+                about: "how many unacknowledged versions a read may show; for `relaxed` reads only",
                 form: Form::Number {
                     min: 0,
                     max: u32::MAX as u64,

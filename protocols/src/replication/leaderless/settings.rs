@@ -6,11 +6,11 @@ use crate::settings::{
     word,
 };
 
-/// All of them, in the order in which files have them.
+/// All settings, in the order in which they are written to a file.
 pub const SETTINGS: &[Setting<Settings>] = &[
     number!(
         "copies",
-        "how many replicas each key has (n)",
+        "how many replicas hold each key (n). The key's hash on a ring selects them; if replicas have a `site`, copies are spread over the sites",
         1..=1_000,
         copies
     ),
@@ -22,79 +22,80 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     word!(
         "coordination",
-        "whether a replica or the client coordinates requests",
+        "who sends a request to the key's replicas and gathers the answers",
         Coordination::CATALOG,
         coordination
     ),
     word!(
         "conflicts",
-        "what happens to concurrent writes of a key",
+        "how concurrent writes of a key are resolved. `siblings`: keep all. `last-write-wins`: keep the latest timestamp. `last-received`: each replica keeps what reaches it last, so replicas can diverge permanently",
         Conflicts::CATALOG,
         conflicts
     ),
     word!(
         "read_repair",
-        "when a read repairs stale replicas",
+        "when a read repairs stale replicas: after answering (`asynchronous`), before answering (`blocking`), or never (`off`)",
         ReadRepair::CATALOG,
         read_repair
     ),
     word!(
         "reads_ask",
-        "which replicas a read asks",
+        "which replicas a read asks. `all`: every replica of the key; the first answers count, and all are repaired. `enough`: only as many as must answer, nearest first",
         ReadsAsk::CATALOG,
         reads_ask
     ),
     flag!(
         "digests",
-        "whether only one replica sends the record, and the others a digest",
+        "whether one replica sends the record and the others only a digest. If digests differ, the coordinator fetches the records",
         digests
     ),
     structured!(
         "speculative_retry",
-        "when a read that asks only enough replicas asks one more",
+        "when a read with `reads_ask = \"enough\"` asks one more replica: `never`, `always`, after a duration such as `\"20ms\"`, or after a percentile of recent read latencies such as `\"p99\"`",
+        "`\"never\"`",
         speculative_retry
     ),
     word!(
         "hints",
-        "what happens to writes for unreachable replicas",
+        "what happens to a write for an unreachable replica. `strict`: the coordinating replica keeps a hint and delivers the write later. `sloppy`: another node accepts the write with a hint, and counts towards the level",
         Hints::CATALOG,
         hints
     ),
     duration!(
         "fallback_after",
-        "how long a replica may be silent before another node stands in for it",
+        "how long a replica may be silent before another node stands in for it, with `sloppy` hints",
         fallback_after
     ),
     duration!(
         "handoff_every",
-        "how often replicas try to hand hints over",
+        "how often replicas try to deliver their hints",
         handoff_every
     ),
     optional_number!(
         "handoff_max",
-        "how many hints a replica sends each time; without it, all",
+        "the limit on hints that a replica delivers per attempt",
         1..=1_000_000,
         handoff_max
     ),
     optional_duration!(
         "hint_window",
-        "how long a node keeps new hints for a replica that takes none; without it, for ever",
+        "the limit on how long a node keeps storing new hints for an unresponsive replica",
         hint_window
     ),
     optional_number!(
         "hints_max",
-        "how many hints a node keeps; without it, any number",
+        "the limit on hints that a node keeps",
         1..=1_000_000,
         hints_max
     ),
     optional_duration!(
         "gossip_every",
-        "how often replicas tell each other who is up; without it, never",
+        "how often replicas tell each other which replicas are up; if unset, they do not gossip",
         gossip_every
     ),
     number!(
         "phi",
-        "how unlikely a silence must be until a replica counts as down, with gossip",
+        "the failure detector's threshold, with gossip. At 8, a replica counts as down after a silence that is expected once in 10⁸ times",
         1..=16,
         phi
     ),
@@ -105,7 +106,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     optional_duration!(
         "tombstone_grace",
-        "how long tombstones are kept; without it, longer than any run",
+        "how long tombstones are kept; if unset, for the whole run",
         tombstone_grace
     ),
     duration!(
@@ -120,7 +121,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     flag!(
         "retry_updates",
-        "whether increments and appends are retried too, and may be applied twice",
+        "whether increments and appends are also retried, which can apply them twice",
         retry_updates
     ),
     number!(
@@ -131,35 +132,37 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     number!(
         "siblings_warning",
-        "how many siblings a key may have until its coordinator warns",
+        "how many siblings a key may have before its coordinator warns",
         1..=1_000_000,
         siblings_warning
     ),
     optional_number!(
         "siblings_max",
-        "how many siblings a key may have until writes fail; without it, any number",
+        "the limit on a key's siblings, beyond which writes fail",
         1..=1_000_000,
         siblings_max
     ),
     optional_number!(
         "context_max",
-        "how many replicas a causal context names until the oldest are pruned; without it, all",
+        "the limit on replicas named in a causal context, beyond which the oldest are pruned",
         1..=1_000_000,
         context_max
     ),
     flag!(
         "cluster_per_site",
-        "whether each site is a cluster of its own, which sends its writes to the others",
+        "whether each site is a separate cluster, with `copies` copies of each key, that forwards its writes to the others",
         cluster_per_site
     ),
     structured!(
         "membership",
-        "which replicas join and leave while the scenario runs, one after the other",
+        "replicas that join or leave during the run, one at a time",
+        "none",
         changes
     ),
     structured!(
         "restore",
-        "which replicas are restored from a backup, and of when",
+        "replicas that are restored from a backup during the run",
+        "none",
         restores
     ),
 ];

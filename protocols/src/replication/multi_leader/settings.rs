@@ -8,113 +8,117 @@ use super::texts::Texts;
 use super::topology::Shape;
 use crate::settings::{Form, Setting, duration, flag, number, optional_duration, structured, word};
 
-/// All of them, in the order in which files have them.
+/// All settings, in the order in which they are written to a file.
 pub const SETTINGS: &[Setting<Settings>] = &[
     word!(
         "topology",
-        "how leaders are connected",
+        "how leaders are connected. A `star` is centred on the first leader; `links` uses the setting of that name",
         Shape::CATALOG,
         topology
     ),
     structured!(
         "links",
-        "the pairs of leaders that are connected, with topology \"links\"",
+        "the connected pairs of leaders, with `topology = \"links\"`: `[[\"leader-1\", \"leader-2\"]]`",
+        "none",
         links
     ),
     structured!(
         "rewire",
-        "links that are added or removed while the scenario runs",
+        "links that are added or removed during the run",
+        "none",
         rewire
     ),
     flag!(
         "causal_order",
-        "whether a change waits for those that its leader had applied before",
+        "whether a change waits for the changes that its leader had applied before it",
         causal_order
     ),
     number!(
         "buffer_max",
-        "how many changes a replica keeps that wait for others",
+        "how many waiting changes a replica buffers. Further changes are dropped and sent again later",
         1..=1_000_000,
         buffer_max
     ),
     word!(
         "conflicts",
-        "what a key holds after concurrent writes",
+        "what a key holds after concurrent writes. `last-write-wins`: the value with the latest timestamp. `highest-replica`: the value from the leader listed last. `merge`: all values joined, as in `B/C`. `siblings`: all values, until the next write. `handler`: the result of `handler`. `edits`: a text with everyone's edits merged. `last-received`: the value that arrives last, so leaders can diverge permanently",
         Conflicts::CATALOG,
         conflicts
     ),
     word!(
         "clock",
-        "where the timestamps of writes come from",
+        "the source of write timestamps: the leader's clock (`wall`), a hybrid logical clock (`hybrid`), or a counter (`lamport`)",
         Clock::CATALOG,
         clock
     ),
     duration!(
         "clock_ahead_max",
-        "how far ahead a timestamp may be until a replica waits, with hybrid clocks",
+        "how far ahead a timestamp may be before a replica waits, with hybrid clocks",
         clock_ahead_max
     ),
     structured!(
         "handler",
-        "the expression that resolves conflicts, with conflicts \"handler\"",
+        "the expression that resolves conflicts, with `conflicts = \"handler\"`",
+        "`\"max(values)\"`",
         handler
     ),
     word!(
         "handler_runs",
-        "when it is called",
+        "when the handler runs: as soon as a replica finds a conflict (`on-write`), or when the key is read (`on-read`)",
         HandlerRuns::CATALOG,
         handler_runs
     ),
     word!(
         "texts",
-        "how edits of a text are merged, with conflicts \"edits\"",
+        "how edits are merged, with `conflicts = \"edits\"`. `fugue`, `rga`: character by character, using that sequence CRDT. `three-way`: by comparing versions, as Git does. `transform`: the first leader orders all edits and transforms each against the earlier ones, as Google Docs does",
         Texts::CATALOG,
         texts
     ),
-    word!("counters", "the type of counters", COUNTERS, counters),
+    word!("counters", "the data type of counters", COUNTERS, counters),
     word!(
         "sets",
-        "the type of sets, which decides whether an element stays that is added and removed at once",
+        "the data type of sets, which decides between a concurrent add and remove. `tombstones` is the older design of `add-wins`; with `two-phase`, a removed element never returns",
         SETS,
         sets
     ),
     word!(
         "writes_at",
-        "which leader accepts a client's writes",
+        "which leader accepts a client's writes: the `nearest`, or the key's `home`",
         WritesAt::CATALOG,
         writes_at
     ),
     word!(
         "reads_at",
-        "which replica answers a client's reads",
+        "which replica answers a client's reads: its `leader`, or any replica in its `site`",
         ReadsAt::CATALOG,
         reads_at
     ),
     structured!(
         "homes",
-        "which leader accepts the writes of which keys, with writes_at \"home\"",
+        "the home leader of each key prefix, with `writes_at = \"home\"`. Other keys are spread over all leaders",
+        "none",
         homes
     ),
     word!(
         "detection",
-        "whether conflicts are detected after or before the client is answered",
+        "when conflicts are detected. `asynchronous`: after the client is answered. `synchronous`: the leader asks all other leaders before it accepts a write",
         Detection::CATALOG,
         detection
     ),
     word!(
         "auto_increment",
-        "which numbers leaders give to new keys",
+        "how leaders number new keys: each from its own series (`interleaved`), or with the `next` number that it does not hold",
         AutoIncrement::CATALOG,
         auto_increment
     ),
     duration!(
         "report_every",
-        "how often replicas tell their neighbours what they have",
+        "how often replicas tell their neighbours what they hold, so that missing changes are sent again",
         report_every
     ),
     number!(
         "log_max",
-        "how many changes a replica keeps for its neighbours",
+        "how many changes a replica keeps for its neighbours. A neighbour that is further behind gets a copy of all records",
         1..=1_000_000,
         log_max
     ),

@@ -1,4 +1,4 @@
-//! The settings of a group with one leader that files have, each said once. See [`settings`](crate::settings).
+//! The settings of a group with one leader, declared once. See [`settings`](crate::settings).
 
 use seedbed_sim::Power;
 
@@ -8,28 +8,30 @@ use super::options::{Arbitration, Choose, Reads, Rewound, Setup};
 use crate::replication::CHECKPOINT_ENTRIES_MAX;
 use crate::settings::{Form, Setting, duration, flag, number, optional_duration, structured, word};
 
-/// All of them, in the order in which files have them.
+/// All settings, in the order in which they are written to a file.
 pub const SETTINGS: &[Setting<Settings>] = &[
     structured!(
         "leader",
-        "the replica that takes the writes, or the first to do so",
+        "the replica that accepts writes initially. With an `election`, only the replica that clients try first",
+        "the first replica",
         leader
     ),
     duration!(
         "heartbeat",
-        "how often the leader tells followers how far its log goes when it has nothing to send",
+        "how often an idle leader tells followers where its log ends",
         heartbeat
     ),
     number!(
         "checkpoint_entries",
-        "after so many applied entries a replica makes its engine durable",
+        "how many entries a replica applies before it makes its engine durable. Later entries are replayed after a crash, so they are kept regardless of `retention`",
         1..=CHECKPOINT_ENTRIES_MAX,
         checkpoint_every
     ),
     Setting {
         name: "election",
-        about: "whether replicas elect another leader, after how long a silence, and how",
+        about: "lets replicas elect their leader. Without an election or an arbiter, the leader never changes",
         form: Form::Structured {
+            default: "none",
             is_alike: |one, other| (one.election, one.phi) == (other.election, other.phi),
             take_over: |settings, standard| {
                 (settings.election, settings.phi) = (standard.election, standard.phi);
@@ -38,30 +40,36 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     },
     word!(
         "reads",
-        "how an elected leader answers reads: from what it has, under a lease, or after asking a quorum",
+        "how an elected leader answers reads. `local`: from its own state, although it may have been replaced. `quorum`: after a majority confirms that it still leads. `lease`: locally for a while after such a confirmation, which is safe while no clock is wrong by more than 10%",
         Reads::CATALOG,
         reads
     ),
     structured!(
         "acknowledgement",
-        "when the leader acknowledges a write: whom it waits for, and how far they must have got",
+        "which followers the leader waits for before it acknowledges a write. The write is always on the leader's own disk first",
+        "`\"asynchronous\"`",
         acknowledgement
     ),
     flag!(
         "dependencies",
-        "whether values are stored with how far their writers had seen the logs of all partitions",
+        "whether a value records how far its writer had seen each partition's log. Readers with a `token` then wait for those positions in the other partitions",
         dependencies
     ),
-    structured!("retention", "what replicas keep of their logs", retention),
+    structured!(
+        "retention",
+        "how much of its log a replica keeps for followers",
+        "`{ keep = \"everything\" }`",
+        retention
+    ),
     word!(
         "setup",
-        "how a replica is set up that the log can't bring up",
+        "how a replica is initialised when it cannot catch up from the log. `snapshot`: from a consistent snapshot. `copy-files`: from rows copied while they change, which is deliberately wrong",
         Setup::CATALOG,
         setup
     ),
     word!(
         "rewound",
-        "what becomes of writes that a replica has and its new leader has not",
+        "what a replica does with writes that its new leader lacks. `discard`: truncates them. `park`: first saves them beside its log for an operator",
         Rewound::CATALOG,
         rewound
     ),
@@ -74,12 +82,12 @@ const SHOTS: [(&str, Power); 2] = [("off", Power::Off), ("cycle", Power::Cycle)]
 pub const ARBITER: &[Setting<Arbitration>] = &[
     duration!(
         "timeout",
-        "how long a leader must be silent before it is taken for dead",
+        "how long the leader must be silent before it is presumed dead; use several heartbeats",
         timeout
     ),
     Setting {
         name: "phi",
-        about: "how unlikely that silence must be, too, as the threshold of a phi accrual detector",
+        about: "the threshold of a phi accrual detector, which must be reached as well. At 8, the silence must be one expected once in 10⁸ times, judging by the last 200 intervals between signs of life",
         form: Form::Number {
             min: 1,
             max: PHI_MAX as u64,
@@ -87,10 +95,15 @@ pub const ARBITER: &[Setting<Arbitration>] = &[
             set: |arbiter, value| arbiter.phi = value.map(|it| it as u32),
         },
     },
-    word!("choose", "who leads next", Choose::CATALOG, choose),
+    word!(
+        "choose",
+        "which responding replica is promoted. `furthest`: the one whose log goes furthest; on a tie, the one listed first. `first`: the one listed first, whatever it lacks",
+        Choose::CATALOG,
+        choose
+    ),
     Setting {
         name: "stonith",
-        about: "what is done with the machine of the old leader first",
+        about: "what is done to the old leader's machine first. `off`: it stays off until it is restarted or the scenario ends. `cycle`: it comes back after half a second",
         form: Form::Word {
             words: || SHOTS.iter().map(|(word, _)| *word).collect(),
             get: |arbiter| {
@@ -104,7 +117,7 @@ pub const ARBITER: &[Setting<Arbitration>] = &[
     },
     optional_duration!(
         "lag_max",
-        "who is further behind than this is not appointed",
+        "excludes a replica that lacks writes acknowledged this long before the leader was last heard from. If none is left, no replica is promoted",
         lag_max
     ),
 ];

@@ -1,24 +1,25 @@
-//! The settings of a cluster with tables that files have, each said once. See [`settings`](crate::settings).
+//! The settings of a cluster with tables, declared once. See [`settings`](crate::settings).
 
 use super::config::Settings;
 use super::kind::LogKind;
 use crate::settings::{Form, Setting, duration, structured, word};
 
-/// All of them, in the order in which files have them.
+/// All settings, in the order in which they are written to a file.
 pub const SETTINGS: &[Setting<Settings>] = &[
     structured!(
         "leader",
-        "the replica that takes the writes, for ever",
+        "the replica that accepts writes; it never changes",
+        "the first replica",
         leader
     ),
     duration!(
         "heartbeat",
-        "how often the leader tells followers how far its log goes",
+        "how often the leader tells followers where its log ends",
         heartbeat
     ),
     word!(
         "log",
-        "what the log holds of a transaction",
+        "how a transaction is recorded in the replication log",
         LogKind::CATALOG,
         log
     ),

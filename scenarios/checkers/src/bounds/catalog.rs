@@ -59,62 +59,62 @@ const fn ratio(name: &'static str, about: &'static str, of: Measured) -> Measure
 pub const CATALOG: &[MeasureEntry] = &[
     count(
         "acknowledged-writes-lost",
-        "acknowledged writes and deletes that no replica reflects in the end",
+        "acknowledged writes and deletes that no replica reflects at the end",
         Run(|run| run.loss.map(|loss| loss.lost)),
     ),
     count(
         "differing-keys",
-        "keys, or rows of tables, that replicas do not hold alike in the end",
+        "keys, or table rows, on which replicas differ at the end",
         Run(|run| run.differing),
     ),
     ratio(
         "words-kept",
-        "of the words that clients typed into texts, the share that is there once in the end",
+        "the share of typed words that appear exactly once in the final text",
         Run(|run| run.typing.and_then(|it| thousandths(it.kept, it.words))),
     ),
     ratio(
         "words-together",
-        "of the words that a client typed one after the other, the share between which nothing has come",
+        "the share of a client's consecutive words that are still adjacent",
         Run(|run| run.typing.and_then(|it| thousandths(it.together, it.pairs))),
     ),
     time(
         "longest-time-apart",
-        "the longest time in which replicas that accept writes did not all hold the same",
+        "the longest period in which the replicas that accept writes differed",
         Run(|run| run.apart.map(|it| it.longest.as_nanos())),
     ),
     time(
         "time-apart",
-        "all such times together",
+        "the total length of those periods",
         Run(|run| run.apart.map(|it| it.total.as_nanos())),
     ),
     time(
         "longest-outage",
-        "the longest time in which clients tried and nobody was served",
+        "the longest period in which clients tried and none was served",
         Run(|run| Some(measures::availability(run.history).longest_outage_ns)),
     ),
     count(
         "outages",
-        "times in which clients tried and nobody was served",
+        "the number of such periods",
         Run(|run| Some(measures::availability(run.history).outages)),
     ),
     time(
         "unavailable-time",
-        "the time of all outages together",
+        "the total length of all outages",
         Run(|run| Some(measures::availability(run.history).unavailable_ns)),
     ),
     count(
         "unserved-operations",
-        "operations that were refused, of which nobody knows, or that never began",
+        "operations that were refused, have an unknown outcome, or never began",
         Run(|run| Some(run.operations().1)),
     ),
     count(
         "operations-never-begun",
-        "those of them that still waited for a free client when the run was over",
+        "operations still waiting for a free client when the run ended",
         Run(|run| Some(run.never_begun)),
     ),
     ratio(
         "stale-reads",
-        "of the reads whose write is known, the share that returned an older value than they had to",
+        "the share of stale reads, among the reads whose write is known",
         Run(|run| measures::staleness(run.history).and_then(|it| thousandths(it.stale, it.reads))),
     ),
     count(
@@ -124,27 +124,27 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     time(
         "stalest-read-time",
-        "for how long the stalest read had been out of date",
+        "how long the stalest read had been out of date",
         Run(|run| stalest(run, |it| it.time_us.max * 1_000)),
     ),
     ratio(
         "messages-per-operation",
-        "messages that all nodes sent, clients too, for each acknowledged operation",
+        "messages sent by all nodes, including clients, per acknowledged operation",
         Run(|run| thousandths(run.sent?.messages, run.operations().0)),
     ),
     bytes(
         "sent-bytes-per-operation",
-        "the bytes of these messages",
+        "bytes sent by all nodes per acknowledged operation",
         Run(|run| run.sent?.bytes.checked_div(run.operations().0)),
     ),
     count(
         "failovers",
-        "how often another leader, or the same one anew, took over",
+        "how often a leader took over, even from itself",
         Run(|run| run.failovers.map(|all| all.len() as u64)),
     ),
     time(
         "failover-outage",
-        "the longest time around a failover in which nobody could acknowledge a write",
+        "the longest period around a failover in which no write could be acknowledged",
         Run(|run| {
             let outages = run.failovers?.iter().filter_map(Failover::outage_length);
             outages.max().map(Span::as_nanos)
@@ -152,12 +152,12 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     count(
         "failover-writes-lost",
-        "acknowledged writes and deletes that a new leader did not have, overwritten since or not",
+        "acknowledged writes and deletes that a new leader lacked, even if they were overwritten later",
         Run(|run| run.failovers.map(|all| all.iter().map(|it| it.lost).sum())),
     ),
     count(
         "failover-writes-parked",
-        "those of them that a replica has kept, so that a person can have them back",
+        "lost writes that a replica saved for an operator to recover",
         Run(|run| {
             let parked = run.failovers?.iter().map(|it| it.parked.len() as u64);
             Some(parked.sum())
@@ -173,7 +173,7 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     time(
         "two-leaders",
-        "the longest time for which a deposed leader went on leading",
+        "the longest time for which a deposed leader kept leading",
         Run(|run| {
             let overlaps = run.failovers?.iter().map(|it| it.two_led);
             Some(overlaps.max().unwrap_or_default().as_nanos())
@@ -181,42 +181,42 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     count(
         "operations",
-        "how many were acknowledged",
+        "the number of acknowledged operations",
         Operations(|all| Some(all.len() as u64)),
     ),
     time(
         "latency-p50",
-        "half took no longer",
+        "the median latency",
         Operations(|all| quantile(all, 500)),
     ),
     time(
         "latency-p99",
-        "99 of 100 took no longer",
+        "the 99th percentile of latency",
         Operations(|all| quantile(all, 990)),
     ),
     time(
         "latency-p999",
-        "999 of 1,000 took no longer",
+        "the 99.9th percentile of latency",
         Operations(|all| quantile(all, 999)),
     ),
     time(
         "latency-max",
-        "the longest",
+        "the highest latency",
         Operations(|all| all.last().copied()),
     ),
     count(
         "lag-entries",
-        "how many log entries it was behind, at worst",
+        "its greatest lag, in log entries",
         Replica(|it| it.lag.map(|lag| lag.entries)),
     ),
     bytes(
         "lag-bytes",
-        "how many bytes of log entries it was behind, at worst",
+        "its greatest lag, in bytes of log",
         Replica(|it| it.lag.map(|lag| lag.bytes)),
     ),
     time(
         "lag-time",
-        "for how long it was behind, at worst",
+        "its greatest lag, in time",
         Replica(|it| it.lag.map(|lag| lag.time.as_nanos())),
     ),
     count(
@@ -226,12 +226,12 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     bytes(
         "sent-bytes",
-        "bytes of all messages that it has sent, answers to clients too",
+        "the size of all messages that it sent, including answers to clients",
         Replica(|it| Some(it.sent_bytes).filter(|bytes| *bytes > 0)),
     ),
     count(
         "disk-reads",
-        "read operations of its disk, for all that it does",
+        "reads from its disk, for any purpose",
         Replica(|it| Some(it.disk.reads)),
     ),
     bytes(
@@ -241,37 +241,37 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     count(
         "disk-syncs",
-        "syncs of its disk, the replicated log's included",
+        "syncs of its disk, including those of the replicated log",
         Replica(|it| Some(it.disk.syncs)),
     ),
     bytes(
         "log-bytes",
-        "the most bytes that its replicated log had, since it last started",
+        "the peak size of its replicated log since it last started",
         Replica(|it| log(it, |it| it.bytes_most)),
     ),
     count(
         "log-slots-lost",
-        "followers whose place in its log it gave up since then",
+        "followers whose log slot it gave up since it last started",
         Replica(|it| log(it, |it| it.slots_lost)),
     ),
     count(
         "copies-taken",
-        "copies of another's state that it took since then, for want of a log",
+        "copies of another replica's state that it took since it last started, because the log was gone",
         Replica(|it| log(it, |it| it.copies_taken)),
     ),
     ratio(
         "write-amplification",
-        "bytes that the engine wrote for each byte that it was given",
+        "bytes that the engine wrote per byte that it was given",
         Replica(|it| storage(it, |it| thousandths(it.written_bytes, it.user_bytes))),
     ),
     ratio(
         "read-amplification",
-        "bytes that the engine read for each byte that it answered",
+        "bytes that the engine read per byte that it returned",
         Replica(|it| storage(it, |it| thousandths(it.read_bytes, it.answered_bytes))),
     ),
     ratio(
         "space-amplification",
-        "bytes of its files for each byte that lives, where the engine knows",
+        "bytes of files per byte of live data, if the engine knows",
         Replica(|it| storage(it, |it| thousandths(it.stored_bytes, it.live_bytes?))),
     ),
     bytes(
@@ -291,7 +291,7 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     bytes(
         "read-bytes-per-get",
-        "the same for each read that it answered",
+        "bytes that the engine read per answered read",
         Replica(|it| storage(it, |engine| engine.read_bytes.checked_div(it.reads))),
     ),
     bytes(
@@ -306,12 +306,12 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     bytes(
         "stalled-bytes",
-        "what background work read and wrote in those times",
+        "bytes that background work read and wrote during stalls",
         Replica(|it| lsm(it, |it| it.stalled_bytes)),
     ),
     count(
         "sorted-runs",
-        "sorted runs that a read looks into (LSM tree)",
+        "sorted runs that a read must search (LSM tree)",
         Replica(|it| lsm(it, |it| it.runs)),
     ),
     count(
@@ -321,7 +321,7 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     count(
         "flushes",
-        "tables made of memtables (LSM tree)",
+        "memtables flushed to tables (LSM tree)",
         Replica(|it| lsm(it, |it| it.flushes)),
     ),
     count(
@@ -336,17 +336,17 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     ratio(
         "block-reads-per-get",
-        "the same for each read that it answered",
+        "blocks fetched per answered read (LSM tree)",
         Replica(|it| thousandths(lsm(it, |it| it.block_reads)?, it.reads)),
     ),
     count(
         "bloom-useful",
-        "times that a Bloom filter kept a read from a table (LSM tree)",
+        "table lookups that a Bloom filter avoided (LSM tree)",
         Replica(|it| lsm(it, |it| it.filter_denied)),
     ),
     ratio(
         "bloom-false-positives",
-        "of the keys that a table lacks, the share that its filter lets pass",
+        "the share of absent keys that pass a table's Bloom filter",
         Replica(|it| {
             let (denied, misled) = (
                 lsm(it, |it| it.filter_denied)?,
@@ -377,7 +377,7 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     count(
         "checkpoints",
-        "checkpoints that have ended (B-tree with a redo log)",
+        "completed checkpoints (B-tree with a redo log)",
         Replica(|it| tree(it, |it| it.checkpoints)),
     ),
     time(
@@ -387,17 +387,17 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     bytes(
         "start-read-bytes",
-        "bytes that the engine read for that",
+        "bytes that the engine read during the last start",
         Replica(|it| start(it, |it| it.read_bytes)),
     ),
     bytes(
         "start-torn-bytes",
-        "bytes of a torn write that the engine cut off then",
+        "bytes of a torn write that the engine truncated during the last start",
         Replica(|it| start(it, |it| it.torn_bytes)),
     ),
     count(
         "start-replayed-entries",
-        "log entries that were applied to the engine again",
+        "log entries replayed into the engine during the last start",
         Replica(|it| start(it, |it| it.replayed)),
     ),
 ];

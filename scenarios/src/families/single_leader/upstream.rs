@@ -37,7 +37,8 @@ pub(super) fn read(
 }
 
 fn read_one(follower: NodeId, value: &Value<'_>, names: &Names) -> Option<Upstream> {
-    if !value.is_table() {
+    // Asking for both forms tells the schema about both.
+    if value.is_text() || !value.is_table() {
         let upstream = names.replica(value)?;
         return Some(Upstream {
             follower,

@@ -162,17 +162,3 @@ fn a_measure_and_a_check_at_once() {
        | ^^^^^^^
     "#);
 }
-
-/// The page for people names every measure.
-#[test]
-fn the_page_on_scenario_files_has_every_measure() {
-    let page = include_str!("../../../../book/src/scenario-files.md");
-    let mut lacks = String::new();
-    for entry in crate::bounds::CATALOG {
-        let row = format!("| `{}` | {} |\n", entry.name, entry.about);
-        if !page.contains(&row) {
-            lacks += &row;
-        }
-    }
-    assert!(lacks.is_empty(), "the page lacks\n{lacks}");
-}

@@ -1,7 +1,7 @@
 //! Engines and their settings, as files say them.
 
 use seedbed_protocols::storage::lsm::policy::Policy;
-use seedbed_protocols::storage::{self, Durability, EngineKind, EngineOptions, SettingForm};
+use seedbed_protocols::storage::{Durability, EngineKind, EngineOptions};
 
 use super::{read, small_with, told};
 use crate::file::write;
@@ -144,34 +144,4 @@ fn maintenance_that_never_comes() {
     8 | maintenance = { every_entries = 0 }
       |                                 ^ expected a whole number from 1 to 1000000000
     "#);
-}
-
-/// The page for people names every setting, with what it is by default and what it means.
-#[test]
-fn the_page_on_scenario_files_has_every_setting() {
-    let page = include_str!("../../../../book/src/scenario-files.md");
-    let mut lacks = String::new();
-    for entry in storage::CATALOG {
-        for setting in entry.settings {
-            let mut standard = EngineOptions::default();
-            if let Some((with, word)) = setting.goes_with {
-                let mut others = entry.settings.iter();
-                let other = others.find(|it| it.name == with).expect("a setting");
-                if let SettingForm::Word { words, set, .. } = other.form {
-                    let place = words.iter().position(|it| *it == word);
-                    set(&mut standard, place.expect("one of its words"));
-                }
-            }
-            let default = match setting.form {
-                SettingForm::Number { get, .. } => get(&standard).expect("it fits").to_string(),
-                SettingForm::Flag { get, .. } => get(&standard).to_string(),
-                SettingForm::Word { words, get, .. } => words[get(&standard)].to_owned(),
-            };
-            let row = format!("| `{}` | {default} | {} |\n", setting.name, setting.about);
-            if !page.contains(&row) {
-                lacks += &format!("{}: {row}", entry.name);
-            }
-        }
-    }
-    assert!(lacks.is_empty(), "the page lacks\n{lacks}");
 }

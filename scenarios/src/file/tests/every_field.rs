@@ -11,32 +11,16 @@ use toml_edit::{DocumentMut, Item, TableLike, Value};
 
 use crate::catalog::CATALOG;
 use crate::file::diagnostic::{Diagnostic, Grammar, Problems};
-use crate::file::schema::EXAMPLES;
+use crate::file::format::EXAMPLES;
 use crate::file::{ScenarioErrors, parse, read_text};
 
-/// The pages that say what a field is when it is left out.
-const BOOK: &[&str] = &[
-    include_str!("../../../../book/src/scenario-files.md"),
-    include_str!("../../../../book/src/nemeses.md"),
-];
-
-pub(super) fn is_in_book(field: &str) -> bool {
-    let forms = [
-        format!("`{field}`"),
-        format!("[{field}]"),
-        format!("{field} = "),
-    ];
-    BOOK.iter()
-        .any(|page| forms.iter().any(|form| page.contains(form)))
-}
-
-fn examples() -> impl Iterator<Item = (&'static str, &'static str)> {
+pub(super) fn examples() -> impl Iterator<Item = (&'static str, &'static str)> {
     let catalog = CATALOG.iter().map(|entry| (entry.name, entry.text));
     catalog.chain(EXAMPLES.iter().copied())
 }
 
 /// What the reader asks for when it reads a text in which nothing is wrong.
-fn grammar_of(name: &str, text: &str) -> Grammar {
+pub(super) fn grammar_of(name: &str, text: &str) -> Grammar {
     if let Err(errors) = parse(name, text) {
         panic!("{errors}");
     }
@@ -57,7 +41,7 @@ fn kind_of(path: &[String]) -> Path {
 }
 
 /// Every field of a file, nested ones too.
-fn fields_of(text: &str) -> Vec<Path> {
+pub(super) fn fields_of(text: &str) -> Vec<Path> {
     fn in_value(value: &DeValue<'_>, path: &Path, all: &mut Vec<Path>) {
         let inside = |part: String| [path.as_slice(), &[part]].concat();
         match value {
@@ -83,7 +67,7 @@ fn fields_of(text: &str) -> Vec<Path> {
 }
 
 /// Where a table or a value is in a text.
-fn place_of(text: &str, path: &[String]) -> Range<usize> {
+pub(super) fn place_of(text: &str, path: &[String]) -> Range<usize> {
     let tree = DeTable::parse(text).expect("a changed example is TOML");
     let Some((first, rest)) = path.split_first() else {
         return 0..0;
@@ -100,7 +84,11 @@ fn place_of(text: &str, path: &[String]) -> Range<usize> {
 }
 
 /// The text with something done to the table that has the field at the end of `path`.
-fn changed(text: &str, path: &[String], change: impl FnOnce(&mut dyn TableLike, &str)) -> String {
+pub(super) fn changed(
+    text: &str,
+    path: &[String],
+    change: impl FnOnce(&mut dyn TableLike, &str),
+) -> String {
     fn in_value<'a>(value: &'a mut Value, path: &[String]) -> &'a mut dyn TableLike {
         match (value, path) {
             (Value::InlineTable(table), []) => table,
@@ -163,12 +151,7 @@ fn a_file_without_one_of_its_fields_reads_with_a_default_or_is_told_which() {
                 Ok(_) if is_required(&grammar, text, &path) => {
                     wrong.push(format!("{what} is read, and the reader requires it"));
                 }
-                // What it is then, the book says.
-                Ok(_) if !is_in_book(field) => {
-                    wrong.push(format!(
-                        "{what} is read, and the book does not know `{field}`"
-                    ));
-                }
+                // The tests in `reference` check what it is then.
                 Ok(_) => {}
                 Err(errors) if is_required(&grammar, text, &path) => {
                     if !blames(&errors, &place_of(&without, table), field) {

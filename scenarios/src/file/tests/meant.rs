@@ -61,8 +61,9 @@ fn synonyms_are_of_words_that_files_have() {
     let known: BTreeSet<&str> = catalogs
         .chain(crate::bounds::CATALOG.iter().map(|it| it.name))
         .collect();
+    let book = super::reference::book();
     for (word, others) in SYNONYMS {
-        let is_known = known.contains(word) || super::every_field::is_in_book(word);
+        let is_known = known.contains(word) || book.contains(&format!("`{word}`"));
         assert!(is_known, "{word}");
         assert!(!others.contains(word), "{word}");
     }

@@ -12,6 +12,7 @@ mod meant;
 mod membership;
 mod placement;
 mod reading;
+mod reference;
 mod retention;
 mod routing;
 mod schema;

@@ -9,7 +9,7 @@ use toml::de::{DeTable, DeValue};
 
 use super::writing::Draw;
 use crate::catalog::CATALOG;
-use crate::file::schema::EXAMPLES;
+use crate::file::format::EXAMPLES;
 use crate::file::{schema, write};
 
 /// A validator that knows the schema.
@@ -93,5 +93,21 @@ fn misspelt_fields_and_values_out_of_bounds_are_not_valid() {
         assert!(chain.contains(right), "{right}");
         let changed = chain.replacen(right, wrong, 1);
         assert!(validator.mistakes(&changed).is_some(), "{wrong}");
+    }
+}
+
+#[test]
+fn forms_that_no_example_uses_are_valid() {
+    let validator = Validator::new();
+    let nodes = "[[node]]\nname = 'a'\n[[node]]\nname = 'b'\n[[node]]\nname = 'c'";
+    let message = "[[message]]\nfrom = 'a'\nto = 'b'\nkind = 'store'\nfate = 'lose'";
+    for rest in [
+        format!("protocol = 'leaderless'\nread = 2\n{nodes}"),
+        format!("protocol = 'leaderless'\n{nodes}\n{message}"),
+        format!("protocol = 'single-leader'\n{nodes}\nupstream = 'b'"),
+    ] {
+        let text = format!("schema = 1\ntitle = 'T'\nduration = '1s'\n[cluster]\n{rest}");
+        super::read(&text);
+        assert_eq!(validator.mistakes(&text), None, "{text}");
     }
 }

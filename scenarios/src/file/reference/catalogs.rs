@@ -1,0 +1,88 @@
+//! Reference tables that list a catalog: checks, measures, kinds of message, limits.
+
+use super::descriptions::sentence;
+use super::{code, code_list, grid, with_commas};
+use crate::bounds::{self, Measured, Unit};
+use crate::checkers::{self, JudgeKind};
+use crate::{families, file};
+
+pub(super) fn markdown(name: &str) -> Option<String> {
+    Some(match name {
+        "checks" => checks(),
+        "measures/run" => measures(|of| matches!(of, Measured::Run(_))),
+        "measures/operations" => measures(|of| matches!(of, Measured::Operations(_))),
+        "measures/replica" => measures(|of| matches!(of, Measured::Replica(_))),
+        "message-kinds" => message_kinds(),
+        "limits" => limits(),
+        _ => return None,
+    })
+}
+
+fn checks() -> String {
+    let rows = checkers::CATALOG.iter().map(|check| {
+        let when = match check.kind {
+            JudgeKind::Online(..) => "always, live",
+            JudgeKind::Final(_) => "always",
+            JudgeKind::Live(..) => "on request, live",
+            JudgeKind::History(_) | JudgeKind::Contents(_) => "on request",
+        };
+        let terms = code_list(check.terms.iter().map(|term| term.name()));
+        [
+            code(check.name),
+            check.promise.to_owned(),
+            terms,
+            when.to_owned(),
+        ]
+    });
+    grid(["`check`", "promise", "fields", "runs"], rows)
+}
+
+fn measures(is_listed: fn(&Measured) -> bool) -> String {
+    let listed = bounds::CATALOG.iter().filter(|it| is_listed(&it.of));
+    let rows = listed.map(|measure| {
+        let unit = match measure.unit {
+            Unit::Count => "count",
+            Unit::Bytes => "bytes",
+            Unit::Ratio => "ratio",
+            Unit::Time => "duration",
+        };
+        [code(measure.name), unit.to_owned(), sentence(measure.about)]
+    });
+    grid(["`measure`", "unit", "meaning"], rows)
+}
+
+fn message_kinds() -> String {
+    let rows = families::CATALOG.iter().map(|(name, standard)| {
+        let protocol = standard();
+        [
+            code(name),
+            code_list(protocol.message_kinds().iter().copied()),
+            code_list(protocol.note_kinds().iter().copied()),
+        ]
+    });
+    grid(["protocol", "messages", "notes"], rows)
+}
+
+fn limits() -> String {
+    let limits = [
+        ("bytes in a file", file::FILE_BYTES_MAX as u64),
+        ("replicas", file::REPLICAS_MAX as u64),
+        ("services", file::SERVICES_MAX as u64),
+        ("clients, including loads", file::CLIENTS_MAX as u64),
+        ("sites", file::SITES_MAX as u64),
+        ("`[[link]]` tables", file::LINKS_MAX as u64),
+        ("`[[message]]` tables", file::MESSAGES_MAX as u64),
+        ("steps, including repetitions", file::STEPS_MAX as u64),
+        ("bytes in a step's key", file::KEY_BYTES_MAX as u64),
+        ("bytes in a text or value", file::TEXT_BYTES_MAX as u64),
+        ("loads", file::LOADS_MAX as u64),
+        ("operations of one load", file::LOAD_OPERATIONS_MAX),
+        ("bytes that one load writes", file::LOAD_BYTES_MAX),
+        ("switchovers", file::SWITCHOVERS_MAX as u64),
+        ("nemeses", file::NEMESES_MAX as u64),
+        ("faults, planned or per nemesis", file::FAULTS_MAX as u64),
+        ("links that all faults affect", file::FAULT_LINKS_MAX as u64),
+    ];
+    let rows = limits.map(|(what, limit)| [what.to_owned(), with_commas(limit.into())]);
+    grid(["number of", "at most"], rows)
+}

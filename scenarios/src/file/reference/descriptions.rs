@@ -1,0 +1,126 @@
+//! Descriptions of the fields that no protocol or engine declares, loaded from the two `fields.toml` files.
+//!
+//! ```toml
+//! [link]                  # the name that a page of the book uses
+//! table = "a link"        # the name that the reader uses
+//! extends = "network"     # optional: where its other fields are described
+//! [link.fields]           # in the order of the page
+//! to = "The receiver."
+//! delay = { about = "The delay.", default = '`"1ms"`', values = "duration or distribution" }
+//! [link.words.kind]       # optional: a description of each value of a field
+//! fifo = "A connection."
+//! ```
+//!
+//! A `default` in backticks is a TOML value, and a test compares it with what the reader does. `values` replaces the inferred type
+//! in the book, for fields whose range depends on the rest of the file.
+
+use toml_edit::{DocumentMut, Item};
+
+const SOURCES: [&str; 2] = [
+    include_str!("fields.toml"),
+    include_str!("../../families/fields.toml"),
+];
+
+/// The documentation of one field, in Markdown.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(crate) struct FieldDoc {
+    pub(crate) name: String,
+    pub(crate) about: String,
+    /// A TOML value in backticks, or a phrase.
+    pub(crate) default: Option<String>,
+    /// What to show instead of the inferred type.
+    pub(crate) values: Option<String>,
+}
+
+impl FieldDoc {
+    /// The documentation of a declared setting, whose description is a lower-case phrase.
+    pub(crate) fn of_setting(name: &str, about: &str, default: Option<String>) -> Self {
+        Self {
+            name: name.to_owned(),
+            about: sentence(about),
+            default,
+            values: None,
+        }
+    }
+}
+
+/// The documentation of one table.
+pub(crate) struct TableDoc {
+    /// Its name in the book.
+    pub(crate) name: String,
+    /// Its name in the reader.
+    pub(crate) table: String,
+    extends: Option<String>,
+    pub(crate) fields: Vec<FieldDoc>,
+    /// Fields whose values are described one by one, with those descriptions.
+    pub(crate) words: Vec<(String, Vec<FieldDoc>)>,
+}
+
+impl TableDoc {
+    pub(crate) fn words_of(&self, field: &str) -> Option<&[FieldDoc]> {
+        let (_, words) = self.words.iter().find(|(name, _)| name == field)?;
+        Some(words)
+    }
+}
+
+/// The documentation of all tables.
+pub(crate) struct Descriptions(pub(crate) Vec<TableDoc>);
+
+impl Descriptions {
+    pub(crate) fn load() -> Self {
+        let document: DocumentMut = SOURCES.join("\n").parse().expect("descriptions are TOML");
+        let read_table = |(name, item): (&str, &Item)| TableDoc {
+            name: name.to_owned(),
+            table: text(item, "table").expect("each entry names its table"),
+            extends: text(item, "extends"),
+            fields: read_fields(&item["fields"]),
+            words: entries(item.get("words"))
+                .map(|(field, words)| (field.to_owned(), read_fields(words)))
+                .collect(),
+        };
+        Self(document.iter().map(read_table).collect())
+    }
+
+    /// A table, by its name in the book.
+    pub(crate) fn named(&self, name: &str) -> Option<&TableDoc> {
+        self.0.iter().find(|doc| doc.name == name)
+    }
+
+    /// A field of a table, by the table's name in the reader.
+    pub(crate) fn field(&self, table: &str, field: &str) -> Option<&FieldDoc> {
+        let doc = self.0.iter().find(|doc| doc.table == table)?;
+        let own = doc.fields.iter().find(|it| it.name == field);
+        own.or_else(|| self.field(&self.named(doc.extends.as_ref()?)?.table, field))
+    }
+}
+
+fn read_fields(table: &Item) -> Vec<FieldDoc> {
+    entries(Some(table))
+        .map(|(name, item)| {
+            let about = item.get("about").unwrap_or(item).as_str();
+            FieldDoc {
+                name: name.to_owned(),
+                about: about.expect("each field has a description").to_owned(),
+                default: text(item, "default"),
+                values: text(item, "values"),
+            }
+        })
+        .collect()
+}
+
+fn entries(table: Option<&Item>) -> impl Iterator<Item = (&str, &Item)> {
+    table.and_then(Item::as_table).into_iter().flatten()
+}
+
+fn text(table: &Item, key: &str) -> Option<String> {
+    table.get(key)?.as_str().map(str::to_owned)
+}
+
+/// Gives a phrase a capital letter and a full stop.
+pub(super) fn sentence(phrase: &str) -> String {
+    let mut sentence = format!("{phrase}.");
+    if let Some(first) = sentence.get_mut(..1) {
+        first.make_ascii_uppercase();
+    }
+    sentence
+}

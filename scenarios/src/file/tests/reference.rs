@@ -1,0 +1,197 @@
+//! Every field is documented, the documentation agrees with the reader, and the book shows all of it.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use toml_edit::{Item, Value};
+
+use super::every_field::{changed, examples, fields_of, grammar_of, place_of};
+use crate::file::diagnostic::Shape;
+use crate::file::format::{Format, ROOT};
+use crate::file::reference::descriptions::Descriptions;
+use crate::file::reference::{markdown, render};
+use crate::file::{parse, schema};
+
+const PAGES: &[&str] = &[
+    include_str!("../../../../book/src/reference/scenario.md"),
+    include_str!("../../../../book/src/reference/single-leader.md"),
+    include_str!("../../../../book/src/reference/chain.md"),
+    include_str!("../../../../book/src/reference/tables.md"),
+    include_str!("../../../../book/src/reference/multi-leader.md"),
+    include_str!("../../../../book/src/reference/leaderless.md"),
+    include_str!("../../../../book/src/reference/storage.md"),
+    include_str!("../../../../book/src/reference/clients.md"),
+    include_str!("../../../../book/src/reference/network.md"),
+    include_str!("../../../../book/src/reference/faults.md"),
+    include_str!("../../../../book/src/reference/expectations.md"),
+];
+
+/// The names of the tables that the reference pages include.
+fn included() -> impl Iterator<Item = &'static str> {
+    let lines = PAGES.iter().flat_map(|page| page.lines());
+    lines.filter_map(|line| line.strip_prefix("{{#reference ")?.strip_suffix("}}"))
+}
+
+/// The reference pages, followed by the tables that they include.
+pub(super) fn book() -> String {
+    let (format, descriptions) = (Format::infer(), Descriptions::load());
+    let tables = included().map(|name| {
+        render(name, &format, &descriptions)
+            .or_else(|| markdown(name))
+            .unwrap_or_else(|| {
+                panic!("there is no table {name}, or one of its kinds has no example")
+            })
+    });
+    PAGES.concat() + &tables.collect::<String>()
+}
+
+#[test]
+fn every_field_has_a_description_in_the_schema() {
+    let schema: serde_json::Value = serde_json::from_str(&schema()).expect("it is JSON");
+    let mut missing = Vec::new();
+    for (name, table) in schema["definitions"].as_object().expect("tables") {
+        for (field, value) in table["properties"].as_object().expect("fields") {
+            if value["description"].as_str().is_none_or(str::is_empty) {
+                missing.push(format!("`{field}` of {name}"));
+            }
+        }
+    }
+    assert!(missing.is_empty(), "add to a fields.toml: {missing:#?}");
+}
+
+#[test]
+fn descriptions_name_the_fields_and_words_that_the_reader_knows() {
+    let format = Format::infer();
+    for doc in Descriptions::load().0 {
+        let table = &format.tables[doc.table.as_str()];
+        for field in &doc.fields {
+            assert!(
+                table.fields.contains_key(&field.name),
+                "{}.{}",
+                doc.name,
+                field.name
+            );
+        }
+        for (field, words) in &doc.words {
+            let described: BTreeSet<&str> = words.iter().map(|it| it.name.as_str()).collect();
+            let known: BTreeSet<&str> = table.fields[field].words().collect();
+            assert_eq!(described, known, "{}.{field}", doc.name);
+        }
+    }
+}
+
+#[test]
+fn the_book_includes_every_table_setting_check_and_measure() {
+    let (format, book) = (Format::infer(), book());
+    let is_included = |name: &str| included().any(|it| it == name);
+    for doc in Descriptions::load().0 {
+        let kinds = &format.tables[doc.table.as_str()].kinds;
+        // A table with nothing but a `kind` is shown through the settings of its kinds.
+        let is_only_kind = doc.fields.iter().all(|it| it.name == "kind");
+        assert!(is_only_kind || is_included(&doc.name), "{}", doc.name);
+        for (field, _) in &doc.words {
+            let name = format!("{}.{field}", doc.name);
+            assert!(is_included(&name), "{name}");
+        }
+        for setting in kinds.values().flat_map(|kind| &kind.settings) {
+            assert!(book.contains(&setting.about), "{}: {setting:?}", doc.name);
+        }
+    }
+    let checks = crate::checkers::CATALOG.iter().map(|it| it.name);
+    for name in checks.chain(crate::bounds::CATALOG.iter().map(|it| it.name)) {
+        assert!(book.contains(&format!("\n| `{name}` | ")), "{name}");
+    }
+}
+
+/// One example must confirm each default. Not all can, because nodes and links inherit from the cluster and the network.
+#[test]
+fn writing_out_a_documented_default_is_the_same_as_omitting_the_field() {
+    let descriptions = Descriptions::load();
+    let mut confirmed: BTreeMap<String, bool> = BTreeMap::new();
+    for (name, text) in examples() {
+        let grammar = grammar_of(name, text);
+        for path in fields_of(text) {
+            let (field, parent) = path.split_last().expect("a field");
+            let place = place_of(text, parent);
+            let table = grammar.shapes.iter().find_map(|(span, shape)| match shape {
+                Shape::Table(table) if *span == place => Some(*table),
+                _ => None,
+            });
+            let table = table.unwrap_or(ROOT);
+            let mut settings = grammar.settings.iter();
+            let setting = settings.find(|(span, it)| *span == place && it.name == *field);
+            let doc = setting
+                .map(|(_, it)| it)
+                .or_else(|| descriptions.field(table, field));
+            let Some(default) = doc.and_then(|it| literal(it.default.as_ref()?)) else {
+                continue;
+            };
+            if grammar
+                .required
+                .iter()
+                .any(|(span, it)| *span == place && it == field)
+            {
+                continue;
+            }
+            let about = &doc.expect("it has a default").about;
+            let is_confirmed = confirmed
+                .entry(format!("{field} = {default}: {about}"))
+                .or_default();
+            if !*is_confirmed {
+                *is_confirmed = is_default(text, &path, default);
+            }
+        }
+    }
+    assert!(confirmed.len() > 100, "only {} defaults", confirmed.len());
+    confirmed.retain(|_, is_confirmed| !*is_confirmed);
+    assert!(confirmed.is_empty(), "{:#?}", confirmed.keys());
+}
+
+/// A default that is a value, not a phrase.
+fn literal(default: &str) -> Option<Value> {
+    let value = default.strip_prefix('`')?.strip_suffix('`')?;
+    Some(value.parse().expect("a default in backticks is TOML"))
+}
+
+fn is_default(text: &str, path: &[String], value: Value) -> bool {
+    let omitted = changed(text, path, |table, field| {
+        table.remove(field);
+    });
+    let written = changed(text, path, |table, field| {
+        table.insert(field, Item::Value(value));
+    });
+    let omitted = parse("example", &omitted);
+    omitted.is_ok() && omitted == parse("example", &written)
+}
+
+#[test]
+fn a_row_has_the_default_and_the_values_of_its_own_kind() {
+    let (format, descriptions) = (Format::infer(), Descriptions::load());
+    let table = |name| render(name, &format, &descriptions);
+    for (name, start, values) in [
+        (
+            "cluster/chain",
+            "| `reads` | `\"tail\"` |",
+            "`tail`, `anywhere`, `relaxed` or table",
+        ),
+        (
+            "cluster/single-leader",
+            "| `reads` | `\"local\"` |",
+            "`local`, `lease`, `quorum`",
+        ),
+        ("engine/lsm", "| `tier_runs_min` | `4` |", "2 to 1,000"),
+        ("service/arbiter", "| `timeout` | *required* |", "duration"),
+        ("clock", "| `drift_ppm` | `0` |", "-999,999 to 1,000,000"),
+    ] {
+        let table = table(name).expect("a table");
+        let end = format!("Values: {values}</small> |");
+        assert!(
+            table
+                .lines()
+                .any(|row| row.starts_with(start) && row.ends_with(&end)),
+            "{table}"
+        );
+    }
+    for unknown in ["", "disks", "disk.read", "disk/kinds", "engine/memory"] {
+        assert_eq!(table(unknown), None, "{unknown}");
+    }
+}
