@@ -75,7 +75,7 @@ fn dependencies(crate_name: &str) -> Vec<String> {
 
 #[test]
 fn imports_go_one_way_only() {
-    page_says("Arrows are imports, and between the crates there are no others.");
+    page_says("Arrows are imports, and there are no others between these crates.");
     let allowed: [(&str, &[&str]); 5] = [
         ("sim", &[]),
         ("protocols", &["seedbed-sim"]),
@@ -123,9 +123,9 @@ fn the_world_names_no_protocol() {
 #[test]
 fn protocols_know_the_contracts_and_not_the_world() {
     page_says(
-        "`protocols` uses of `sim` the contracts (process, context, disk, time, randomness, identifiers) and never the world.",
+        "`protocols` uses only the contracts of `sim` (process, context, disk, time, randomness, identifiers), never the world.",
     );
-    page_says("`Instant` is the world's own and no process ever sees it");
+    page_says("`Instant` is the world's time, which no process ever sees");
     let contracts = [
         // The process and what it is lent.
         "Process",
@@ -162,7 +162,7 @@ fn protocols_know_the_contracts_and_not_the_world() {
 
 #[test]
 fn nothing_in_a_protocol_hangs_on_reference_counts_or_on_drop() {
-    page_says("nothing in an engine may hang on reference counts or on `Drop`");
+    page_says("nothing in an engine may depend on reference counts or on `Drop`");
     let words = [
         "strong_count",
         "weak_count",
@@ -188,7 +188,7 @@ fn nothing_in_a_protocol_hangs_on_reference_counts_or_on_drop() {
 #[test]
 fn nothing_outside_the_seed_reaches_a_world() {
     page_says(
-        "`sim`, `protocols` and `scenarios` hold no thread, socket, real clock, OS randomness or file access, outside one clearly named native module each.",
+        "`sim`, `protocols` and `scenarios` use no threads, sockets, real clocks, OS randomness or files, except in `FileDisk`.",
     );
     let words = [
         "std::thread",
@@ -325,7 +325,7 @@ fn the_kernels_state_holds_no_float_and_its_hot_path_no_trait_object() {
 
 #[test]
 fn checkers_see_the_history_alone() {
-    page_says("Nothing else: no replica, no log, no trace.");
+    page_says("They see no replica, log or trace.");
     let checkers = production("scenarios/checkers/src/checkers");
     have_no_word(&checkers, &["seedbed_protocols"]);
     name_only(&checkers, "seedbed_sim", &["EventId", "Instant", "Span"]);
@@ -373,7 +373,7 @@ fn reports_are_made_of_facts_and_not_of_runs() {
 
 #[test]
 fn failovers_are_told_from_reigns_and_histories() {
-    page_says("**Failovers** are told from the history and from who led when, with which log");
+    page_says("**Failovers** are derived from the history and from who led when, with which log");
     let all = production("scenarios/checkers/src").into_iter();
     let failovers: Vec<Source> = all
         .filter(|source| source.path == "scenarios/checkers/src/failovers.rs")
@@ -386,7 +386,7 @@ fn failovers_are_told_from_reigns_and_histories() {
 
 #[test]
 fn measures_see_what_checkers_see() {
-    page_says("**Measures** see what checkers see, and say how far instead of whether");
+    page_says("**Measures** see what checkers see, and report amounts instead of verdicts");
     let measures = production("scenarios/checkers/src/measures");
     have_no_word(&measures, &["seedbed_protocols"]);
     name_only(&measures, "seedbed_sim", &["EventId", "Instant", "Span"]);
@@ -395,7 +395,7 @@ fn measures_see_what_checkers_see() {
 
 #[test]
 fn bounds_are_held_against_facts_and_not_against_runs() {
-    page_says("**Bounds** are held against facts that a session gathers");
+    page_says("**Bounds** are compared with facts that a session gathers");
     let bounds = production("scenarios/checkers/src/bounds");
     have_no_word(&bounds, &["seedbed_protocols"]);
     name_only(&bounds, "seedbed_sim", &["EventId", "Instant", "Span"]);
@@ -426,7 +426,7 @@ fn one_place_runs_many_worlds_at_once() {
 
 #[test]
 fn only_sessions_know_the_world() {
-    page_says("Of `scenarios`, only sessions know the world.");
+    page_says("In `scenarios`, only sessions know the world.");
     for source in sources("scenarios") {
         let is_session = source.path.contains("/session/");
         assert!(is_session || !source.has_word("World"), "{}", source.path);
@@ -435,7 +435,7 @@ fn only_sessions_know_the_world() {
 
 #[test]
 fn outside_of_the_families_nobody_names_a_protocol() {
-    page_says("nobody in `scenarios` or the program names a protocol");
+    page_says("nothing in `scenarios` or the program names a protocol");
     let is_variant = |name: &String| name.starts_with(char::is_uppercase);
     let all = [production("scenarios/src"), production("tui/src")].concat();
     let is_family = |source: &&Source| source.path.starts_with("scenarios/src/families/");
@@ -502,9 +502,9 @@ fn only_sessions_make_views() {
 
 #[test]
 fn the_program_draws_views_and_computes_no_meaning() {
-    page_says("Draws views, computes no meaning.");
+    page_says("The program draws views and does not interpret runs.");
     page_says(
-        "Of `sim` the program uses the words that views and commands speak in (identifiers, times, faults, the seed), and the real directory that `seedbed store` lends to an engine, and no more.",
+        "From `sim`, the program uses only basic types (identifiers, times, faults, the seed) and the real directory that `seedbed store` lends to an engine.",
     );
     let program = sources("tui");
     have_no_word(&program, &["seedbed_protocols"]);

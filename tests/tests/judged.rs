@@ -9,7 +9,7 @@ use seedbed_tests::sources::{quoted, read, table, test_names};
 #[test]
 fn every_judge_has_something_to_catch_and_something_to_pass() {
     let page = read("book/src/contributing/testing.md");
-    let rows = table(&page, "The judges are judged");
+    let rows = table(&page, "Testing the checkers");
     let tests = test_names(&["scenarios", "tests/tests"]);
     let mut judged = BTreeSet::new();
     for row in &rows {
