@@ -1,7 +1,7 @@
 //! Engines and their settings, as files say them.
 
 use seedbed_protocols::storage::lsm::policy::Policy;
-use seedbed_protocols::storage::{Durability, EngineKind, EngineOptions};
+use seedbed_protocols::storage::{Durability, EngineKind};
 
 use super::{read, small_with, told};
 use crate::file::write;
