@@ -3,6 +3,7 @@
 pub mod catalog;
 pub mod check;
 pub mod compare;
+pub mod course;
 pub mod draw;
 pub mod encoding;
 pub mod export;

@@ -3,6 +3,7 @@
 mod again;
 mod catalog;
 mod costs;
+mod course;
 mod engines;
 mod export;
 mod faults;

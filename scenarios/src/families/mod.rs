@@ -19,6 +19,7 @@
 //! - **Abilities** ([`Ability`]): what a family lacks it refuses, by name and with a reason, when a file asks for it.
 //! - **Services** ([`services`]): nodes that are neither replicas nor clients belong to a family too.
 
+pub(crate) mod bugs;
 pub(crate) mod declared;
 pub(crate) mod services;
 

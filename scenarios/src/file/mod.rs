@@ -329,6 +329,27 @@ fn read_text(text: &str, problems: &Problems) -> Option<Scenario> {
     read_root(root)
 }
 
+/// Reads another kind of TOML file, with the same diagnostics as a scenario. `what` names the file's root table in messages.
+pub(crate) fn parse_with<T>(
+    file_name: &str,
+    text: &str,
+    what: &'static str,
+    read: impl FnOnce(Table<'_>) -> Option<T>,
+) -> Result<T, ScenarioErrors> {
+    let problems = Problems::default();
+    let value = match DeTable::parse(text) {
+        Ok(tree) => read(Table::new(what, 0..0, tree.get_ref(), &problems)),
+        Err(error) => {
+            problems.report(|| syntax_problem(&error));
+            None
+        }
+    };
+    match value {
+        Some(value) if problems.is_empty() => Ok(value),
+        _ => Err(problems.into_errors(file_name, text)),
+    }
+}
+
 fn syntax_problem(error: &toml::de::Error) -> Problem {
     let span = error.span().unwrap_or(0..0);
     let message = error.message().lines().collect::<Vec<_>>().join("; ");

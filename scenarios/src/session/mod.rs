@@ -178,6 +178,17 @@ pub fn open_planted(
     keep: Keep,
     planted: Planted,
 ) -> Box<dyn Session> {
+    open_with_bug(name, scenario, seed, keep, &planted)
+}
+
+/// A run with a planted bug of any protocol: `planted` is a value of that protocol's `Planted` type.
+pub(crate) fn open_with_bug(
+    name: &str,
+    scenario: Scenario,
+    seed: Seed,
+    keep: Keep,
+    planted: &dyn Any,
+) -> Box<dyn Session> {
     let trace = match keep {
         Keep::Digest | Keep::Messages => TraceLevel::Digest,
         Keep::Everything => TraceLevel::Full,
@@ -189,18 +200,17 @@ pub fn open_planted(
 }
 
 /// A session that is about to be opened.
-struct Opening {
+struct Opening<'a> {
     plan: plan::Plan,
-    planted: Planted,
+    planted: &'a dyn Any,
 }
 
-impl OnNodes for Opening {
+impl OnNodes for Opening<'_> {
     type Output = Box<dyn Session>;
 
     fn call<P: Hosted>(self) -> Box<dyn Session> {
-        // The bugs of other protocols are planted by the tests of their own crate.
-        let planted: &dyn Any = &self.planted;
-        let planted = planted.downcast_ref().copied().unwrap_or_default();
+        // A bug of another protocol has no effect.
+        let planted = self.planted.downcast_ref().copied().unwrap_or_default();
         Box::new(run::Run::<P>::new(self.plan, planted))
     }
 }

@@ -1,0 +1,127 @@
+//! Configure exercises: change some settings until the scenario meets its expectations at every hidden seed.
+//!
+//! The goal and the budget are the scenario's own `[[expect]]` tables, so `seedbed run` and `seedbed sweep` show them too.
+//! `rules.toml` has `editable` (the settings that may change), `seeds` (how many) and optionally `replicas_max`.
+
+use super::exercise::{count, strings};
+use super::simulation::FinishedRun;
+use super::story::Story;
+use super::{Answer, Exercise, Grade, RunCount, Simulation, Status, Variant, locked};
+use crate::file::{self, Scenario};
+use crate::report::ExpectationReport;
+use crate::report::text::paragraph;
+
+struct Rules {
+    editable: Vec<String>,
+    seeds: usize,
+    replicas_max: Option<usize>,
+}
+
+pub(super) fn grade(
+    exercise: &Exercise,
+    answer: Answer<'_>,
+    progress: &dyn Fn(RunCount),
+) -> Result<Grade, Grade> {
+    let rules = rules(exercise);
+    let editable: Vec<&str> = rules.editable.iter().map(String::as_str).collect();
+    let scenario = locked::parse(exercise.given, answer, &editable)?;
+    let replicas = scenario.replicas.len();
+    if let Some(max) = rules.replicas_max.filter(|max| replicas > *max) {
+        return Err(Grade::new(
+            Status::Failed,
+            format!("The cluster has {replicas} replicas, but the budget is {max}."),
+        ));
+    }
+    let simulation = Simulation::new(exercise, scenario.clone(), Variant::Main);
+    let total = rules.seeds;
+    for (done, seed) in exercise.hidden_seeds(total).enumerate() {
+        progress(RunCount { done, total });
+        let run = simulation.run(seed)?;
+        let expectations = run.session.outcome().expectations;
+        if let Some(unmet) = expectations.iter().find(|it| it.met != Some(true)) {
+            let mut story = story_of(&run, &scenario, unmet);
+            story.text += &checklist(&expectations);
+            let reason = format!("Not met at seed {seed}: {}.", with_result(unmet));
+            return Err(run.grade(Status::Failed, reason, story));
+        }
+    }
+    Ok(Grade::new(
+        Status::Passed,
+        format!("Every requirement is met at all {total} hidden seeds."),
+    ))
+}
+
+/// The rules in Markdown.
+pub(super) fn describe(exercise: &Exercise) -> String {
+    let rules = rules(exercise);
+    let scenario =
+        file::parse(exercise.slug, exercise.given).expect("the exercise's scenario is valid");
+    let mut text = "You may change only these settings in `scenario.toml`:\n\n".to_owned();
+    for setting in &rules.editable {
+        text += &format!("- `{setting}`\n");
+    }
+    text += &format!(
+        "\nThese requirements must be met at each of {} hidden seeds:\n\n",
+        rules.seeds
+    );
+    let budget = rules
+        .replicas_max
+        .map(|max| format!("the cluster has at most {max} replicas"));
+    for requirement in scenario.expected().into_iter().chain(budget) {
+        text += &format!("- {requirement}\n");
+    }
+    text
+}
+
+fn rules(exercise: &Exercise) -> Rules {
+    exercise.read_rules(|table| {
+        Some(Rules {
+            editable: strings(table, "editable"),
+            seeds: count(table, "seeds")?,
+            replicas_max: table
+                .optional("replicas_max")
+                .and_then(|_| count(table, "replicas_max")),
+        })
+    })
+}
+
+fn story_of(run: &FinishedRun, scenario: &Scenario, unmet: &ExpectationReport) -> Story {
+    let session = run.session.as_ref();
+    if let Some(expected) = scenario
+        .expectations
+        .iter()
+        .find(|it| it.to_string() == unmet.expect)
+    {
+        Story::of_check(session, &expected.terms.label(expected.check))
+    } else if let Some(bound) = scenario
+        .bounds
+        .iter()
+        .find(|it| it.to_string() == unmet.expect)
+    {
+        Story::of_bound(session, bound)
+    } else {
+        Story::timeline(session)
+    }
+}
+
+fn checklist(expectations: &[ExpectationReport]) -> String {
+    let mut text = "\n".to_owned();
+    for expectation in expectations {
+        let mark = if expectation.met == Some(true) {
+            "  met      "
+        } else {
+            "  NOT MET  "
+        };
+        paragraph(&mut text, mark, &with_result(expectation));
+    }
+    text
+}
+
+fn with_result(expectation: &ExpectationReport) -> String {
+    let expect = &expectation.expect;
+    match (expectation.met, &expectation.measured) {
+        (None, _) => format!("{expect} ({})", expectation.found),
+        (_, Some(measured)) => format!("{expect} (measured: {measured})"),
+        (_, None) => expect.clone(),
+    }
+}

@@ -1,0 +1,245 @@
+//! One exercise: its texts, the files that a learner starts with, and the entry to grading.
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::simulation::{Simulation, Variant, with_settings};
+use super::{EXERCISES, Grade, build, configure, find, predict};
+use crate::file::{self, reader::Table};
+
+/// An exercise of the course.
+#[derive(Debug, PartialEq, Eq)]
+pub struct Exercise {
+    /// Its name, such as `lost-reply`.
+    pub slug: &'static str,
+    /// The chapter that it belongs to.
+    pub topic: &'static str,
+    /// What the learner has to do.
+    pub kind: Kind,
+    /// A solution, in the form that [`answer_with`](Self::answer_with) takes.
+    pub solution: &'static str,
+    /// Why the solution is right, in Markdown.
+    pub explanation: &'static str,
+    pub(super) task: &'static str,
+    pub(super) hints: &'static str,
+    /// The scenario, or the Rust skeleton.
+    pub(super) given: &'static str,
+    /// `rules.toml`, or the hidden tests.
+    pub(super) rules: &'static str,
+}
+
+/// What the learner has to do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Kind {
+    /// Say what a scenario will do.
+    Predict,
+    /// Change settings until a scenario meets its expectations.
+    Configure,
+    /// Write the steps that expose a planted bug.
+    Find,
+    /// Finish a Rust skeleton.
+    Build,
+}
+
+/// The file that a learner has edited.
+#[derive(Clone, Copy, Debug)]
+pub struct Answer<'a> {
+    /// The file's name in messages.
+    pub file: &'a str,
+    /// Its contents.
+    pub text: &'a str,
+}
+
+/// How far grading has come.
+#[derive(Clone, Copy, Debug)]
+pub struct RunCount {
+    /// Finished runs.
+    pub done: usize,
+    /// The most runs that grading will take.
+    pub total: usize,
+}
+
+impl Kind {
+    /// Its name, in lower case.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::Predict => "predict",
+            Self::Configure => "configure",
+            Self::Find => "find",
+            Self::Build => "build",
+        }
+    }
+
+    /// The file that the learner edits, relative to the exercise's folder.
+    pub const fn answer_file(self) -> &'static str {
+        match self {
+            Self::Predict => "answer.toml",
+            Self::Configure | Self::Find => "scenario.toml",
+            Self::Build => "src/lib.rs",
+        }
+    }
+}
+
+impl Answer<'_> {
+    /// A hash of the text, to notice that an answer has changed since it was graded.
+    pub fn digest(&self) -> String {
+        format!("{:016x}", xxh3_64(self.text.as_bytes()))
+    }
+}
+
+impl Exercise {
+    /// Its number, from 1.
+    pub fn number(&self) -> usize {
+        1 + EXERCISES
+            .iter()
+            .take_while(|it| it.slug != self.slug)
+            .count()
+    }
+
+    /// The name of its folder, such as `01-lost-reply`.
+    pub fn folder(&self) -> String {
+        format!("{:02}-{}", self.number(), self.slug)
+    }
+
+    /// Its title.
+    pub fn title(&self) -> &'static str {
+        self.task
+            .lines()
+            .next()
+            .unwrap_or_default()
+            .trim_start_matches("# ")
+    }
+
+    /// The first paragraph of the task, on one line.
+    pub fn summary(&self) -> String {
+        paragraphs(self.task)
+            .into_iter()
+            .nth(1)
+            .unwrap_or_default()
+            .replace('\n', " ")
+    }
+
+    /// The task in Markdown, followed by the rules that the grader applies.
+    pub fn instructions(&self) -> String {
+        let rules = match self.kind {
+            Kind::Predict => predict::describe(self),
+            Kind::Configure => configure::describe(self),
+            Kind::Find => find::describe(self),
+            Kind::Build => build::RULES.to_owned(),
+        };
+        format!("{}\n\n{rules}", self.task.trim_end())
+    }
+
+    /// The hints. Each gives away more than the one before.
+    pub fn hints(&self) -> Vec<String> {
+        paragraphs(self.hints)
+    }
+
+    /// The answer file before the learner has edited it.
+    pub fn skeleton(&self) -> String {
+        match self.kind {
+            Kind::Predict => predict::answer_sheet(self),
+            _ => self.given.to_owned(),
+        }
+    }
+
+    /// The files that a learner starts with: each path within the exercise's folder, and its contents.
+    pub fn files(&self) -> Vec<(&'static str, String)> {
+        let mut files = vec![("README.md", self.instructions())];
+        match self.kind {
+            Kind::Predict => files.push(("scenario.toml", self.given.to_owned())),
+            Kind::Build => files.push(("Cargo.toml", build::MANIFEST.to_owned())),
+            Kind::Configure | Kind::Find => {}
+        }
+        files.push((self.kind.answer_file(), self.skeleton()));
+        files
+    }
+
+    /// Makes a complete answer file from the short form in which solutions are stored. That is lines of `setting = value` for a
+    /// configure exercise, the tables to append for a find exercise, and the whole file otherwise.
+    ///
+    /// # Panics
+    /// If a line names no setting of the scenario or has no valid value.
+    pub fn answer_with(&self, short: &str) -> String {
+        match self.kind {
+            Kind::Configure => with_settings(self.given, short.lines()),
+            Kind::Find => format!("{}\n{short}", self.given),
+            Kind::Predict | Kind::Build => short.to_owned(),
+        }
+    }
+
+    /// Grades an answer by simulation, and calls `progress` before each run. Returns `None` for a [`build`] exercise, which needs a
+    /// compiler.
+    pub fn grade(&self, answer: Answer<'_>, progress: &dyn Fn(RunCount)) -> Option<Grade> {
+        let (Ok(grade) | Err(grade)) = match self.kind {
+            Kind::Predict => predict::grade(self, answer, progress),
+            Kind::Configure => configure::grade(self, answer, progress),
+            Kind::Find => find::grade(self, answer, progress),
+            Kind::Build => return None,
+        };
+        Some(grade)
+    }
+
+    /// What the grader runs for this answer. The exercise's limits do not apply, so that a learner can experiment.
+    ///
+    /// # Errors
+    /// If the answer is not a valid scenario, or the exercise has no such variant.
+    pub fn simulation(
+        &self,
+        answer: Answer<'_>,
+        variant: Variant,
+    ) -> Result<Simulation, Box<dyn std::error::Error + Send + Sync>> {
+        let parsed =
+            || file::parse(answer.file, answer.text).map(|it| Simulation::new(self, it, variant));
+        match (self.kind, variant) {
+            (Kind::Build, _) => {
+                Err("a build exercise has no scenario; run `cargo test` in its folder".into())
+            }
+            (Kind::Predict, Variant::Main) => Ok(predict::simulation(self, 1)?),
+            (Kind::Predict, Variant::Question(number)) => Ok(predict::simulation(self, number)?),
+            (Kind::Find, Variant::Main) => Ok(parsed()?.with_bug(find::bug(self))),
+            (Kind::Find, Variant::WithoutBug) | (Kind::Configure, Variant::Main) => Ok(parsed()?),
+            (_, Variant::Question(_)) => Err("only a predict exercise has questions".into()),
+            (_, Variant::WithoutBug) => Err("only a find exercise has a planted bug".into()),
+        }
+    }
+
+    /// The seeds at which answers are graded. They are far from the small ones that a learner tries.
+    pub(super) fn hidden_seeds(&self, count: usize) -> impl Iterator<Item = u64> + use<> {
+        (100_000 + xxh3_64(self.slug.as_bytes()) % 800_000..).take(count)
+    }
+
+    /// Reads `rules.toml`. Tests read that of every exercise, so a mistake in it is a bug.
+    pub(super) fn read_rules<T>(&self, read: impl FnOnce(&Table<'_>) -> Option<T>) -> T {
+        file::parse_with(self.slug, self.rules, "the rules", |table| {
+            let rules = read(&table);
+            table.finish();
+            rules
+        })
+        .unwrap_or_else(|errors| panic!("the rules of an exercise are wrong:\n{errors}"))
+    }
+}
+
+/// An optional array of strings in `rules.toml`.
+pub(super) fn strings(table: &Table<'_>, field: &'static str) -> Vec<String> {
+    table.or(field, Vec::new(), |value| {
+        value
+            .items("strings", 100)?
+            .iter()
+            .map(|it| it.text(file::TEXT_BYTES_MAX).map(str::to_owned))
+            .collect()
+    })
+}
+
+/// A required positive number in `rules.toml`.
+pub(super) fn count(table: &Table<'_>, field: &'static str) -> Option<usize> {
+    Some(table.required(field, "a number")?.small(1..=1_000)? as usize)
+}
+
+fn paragraphs(text: &str) -> Vec<String> {
+    let lines: Vec<&str> = text.lines().collect();
+    lines
+        .split(|line| line.is_empty())
+        .filter(|lines| !lines.is_empty())
+        .map(|lines| lines.join("\n"))
+        .collect()
+}

@@ -1,0 +1,44 @@
+//! The course: exercises, and how an answer is graded.
+//!
+//! | kind | the learner edits | the answer passes if |
+//! |---|---|---|
+//! | [`predict`] | `answer.toml` | a run of the scenario agrees with every prediction |
+//! | [`configure`] | some settings in `scenario.toml` | the scenario's expectations are met at every hidden seed |
+//! | [`find`] | the steps and faults in `scenario.toml` | a guarantee is violated with a planted bug and holds without it |
+//! | [`build`] | `src/lib.rs` | the hidden tests pass |
+//!
+//! Grading is a pure function from the text of an answer to a [`Grade`]. Seeds depend only on the exercise, and a run is limited
+//! by its number of events, so the same answer always gets the same grade. The grader never reads a solution. Files, progress and
+//! the Rust compiler are the program's job.
+//!
+//! # Adding an exercise
+//!
+//! Add these files under `scenarios/course/`, and a line at the end of [`EXERCISES`], so that existing numbers do not change:
+//!
+//! ```text
+//! exercises/SLUG/task.md          "# Title", then the task
+//!                hints.md         one hint a paragraph
+//!                scenario.toml    the scenario that the learner starts with
+//!                rules.toml       described in the module of each kind
+//! solutions/SLUG/solution.toml    see Exercise::answer_with
+//!                explanation.md
+//!                wrong.toml       [[wrong]] tables: an `answer`, and what the learner must be `told`
+//! ```
+//!
+//! A build exercise has `skeleton.rs`, `solution.rs`, `checks.rs` and `wrong/NAME.toml` instead of the TOML files.
+
+pub mod build;
+mod catalog;
+mod configure;
+mod exercise;
+mod find;
+mod grade;
+mod locked;
+mod predict;
+mod simulation;
+mod story;
+
+pub use catalog::{EXERCISES, UnknownExercise, lookup, markdown};
+pub use exercise::{Answer, Exercise, Kind, RunCount};
+pub use grade::{Grade, Replay, Status};
+pub use simulation::{Simulation, Variant};

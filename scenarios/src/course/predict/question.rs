@@ -1,0 +1,143 @@
+//! The questions of a predict exercise, read from the `[[question]]` tables of `rules.toml`.
+//!
+//! Each has `ask`, optionally `set` (changes to the scenario, as `setting = value`), and one of:
+//!
+//! | field | asks for |
+//! |---|---|
+//! | `check` | whether this guarantee holds; it must be one that every run is checked for |
+//! | `outcome_of` | how the operation with this number ends |
+//! | `value_of`, `choices` | what the read with this number returns |
+//! | `measure`, `tolerance_percent` | a number; of a `node` or a `load`; with `relative`, as a multiple of that without `set` |
+
+use crate::bounds::{self, MeasureEntry, Measured, Subject, Unit};
+use crate::course::Exercise;
+use crate::course::exercise::{count, strings};
+use crate::file::TEXT_BYTES_MAX;
+use crate::file::reader::Table;
+
+/// The fields of the answer file.
+pub(super) const FIELDS: [&str; 5] = ["q1", "q2", "q3", "q4", "q5"];
+
+pub(super) struct Question {
+    pub(super) ask: String,
+    pub(super) set: Vec<String>,
+    pub(super) target: Target,
+}
+
+/// What a question is about. Operations count from 1, in order of invocation.
+pub(super) enum Target {
+    Verdict(String),
+    Outcome(usize),
+    Value {
+        operation: usize,
+        choices: Vec<String>,
+    },
+    Measure(Measurement),
+}
+
+pub(super) struct Measurement {
+    pub(super) entry: &'static MeasureEntry,
+    pub(super) subject: Subject,
+    pub(super) is_relative: bool,
+    pub(super) tolerance_percent: u64,
+}
+
+impl Measurement {
+    pub(super) fn unit(&self) -> Unit {
+        if self.is_relative {
+            Unit::Ratio
+        } else {
+            self.entry.unit
+        }
+    }
+}
+
+impl Target {
+    /// The possible answers; none for a number.
+    pub(super) fn choices(&self) -> Vec<&str> {
+        match self {
+            Self::Verdict(_) => vec!["holds", "violated"],
+            Self::Outcome(_) => vec!["succeeded", "failed", "unknown"],
+            Self::Value { choices, .. } => choices.iter().map(String::as_str).collect(),
+            Self::Measure(_) => Vec::new(),
+        }
+    }
+
+    /// What an answer looks like.
+    pub(super) fn form(&self) -> String {
+        let Self::Measure(measurement) = self else {
+            return format!("one of \"{}\"", self.choices().join("\", \""));
+        };
+        let form = match measurement.unit() {
+            Unit::Time => "a time with its unit, such as \"75ms\"",
+            Unit::Ratio => "a number, such as 1.5",
+            Unit::Count | Unit::Bytes => "a whole number",
+        };
+        match measurement.tolerance_percent {
+            0 => form.to_owned(),
+            percent => format!("{form} (within {percent}%)"),
+        }
+    }
+}
+
+pub(super) fn questions(exercise: &Exercise) -> Vec<Question> {
+    exercise.read_rules(|rules| {
+        rules
+            .tables("question", "a question", FIELDS.len())
+            .into_iter()
+            .map(read_question)
+            .collect()
+    })
+}
+
+fn read_question(table: Table<'_>) -> Option<Question> {
+    let question = Question {
+        ask: table
+            .required("ask", "the question")?
+            .text(TEXT_BYTES_MAX)?
+            .to_owned(),
+        set: strings(&table, "set"),
+        target: read_target(&table)?,
+    };
+    table.finish();
+    Some(question)
+}
+
+fn read_target(table: &Table<'_>) -> Option<Target> {
+    if let Some(check) = table.optional("check") {
+        return Some(Target::Verdict(check.name()?.to_owned()));
+    }
+    if table.has("outcome_of") {
+        return count(table, "outcome_of").map(Target::Outcome);
+    }
+    if table.has("value_of") {
+        return Some(Target::Value {
+            operation: count(table, "value_of")?,
+            choices: strings(table, "choices"),
+        });
+    }
+    let measures: Vec<_> = bounds::CATALOG.iter().map(|it| (it.name, it)).collect();
+    let entry = table.word("measure", &measures)?;
+    let subject = match entry.of {
+        Measured::Run(_) => Subject::Run,
+        Measured::Replica(_) => {
+            Subject::Replica(table.required("node", "a replica")?.name()?.to_owned())
+        }
+        Measured::Operations(_) => Subject::Operations {
+            function: None,
+            load: table
+                .optional("load")
+                .and_then(|it| it.name())
+                .map(str::to_owned),
+        },
+    };
+    Some(Target::Measure(Measurement {
+        entry,
+        subject,
+        is_relative: table
+            .optional("relative")
+            .and_then(|it| it.boolean())
+            .unwrap_or(false),
+        tolerance_percent: table.or("tolerance_percent", 0, |it| it.integer(0..=100)),
+    }))
+}

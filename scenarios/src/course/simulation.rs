@@ -1,0 +1,136 @@
+//! What the grader runs. A replay opens the same [`Simulation`], so it is the same run.
+
+use seedbed_sim::Seed;
+use serde::{Deserialize, Serialize};
+
+use super::story::Story;
+use super::{Exercise, Grade, Replay, Status};
+use crate::families::bugs::Bug;
+use crate::file::Scenario;
+use crate::file::settings::{self, Settings};
+use crate::session::{self, Keep, Session};
+
+/// The most events in one graded run. Unlike a limit in seconds, it is the same on every machine.
+const EVENTS_MAX: u64 = 300_000;
+
+/// One of the simulations of an exercise.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub enum Variant {
+    /// The scenario, with the planted bug if the exercise has one.
+    Main,
+    /// The scenario of a find exercise on the correct implementation.
+    WithoutBug,
+    /// The scenario of a predict exercise as this question changes it. Questions count from 1.
+    Question(usize),
+}
+
+/// A scenario of an exercise, possibly with a planted bug.
+#[derive(Clone, Debug)]
+pub struct Simulation {
+    name: String,
+    scenario: Scenario,
+    variant: Variant,
+    bug: Option<Bug>,
+}
+
+/// A simulation that has run to its end.
+pub(super) struct FinishedRun {
+    pub(super) session: Box<dyn Session>,
+    variant: Variant,
+    seed: u64,
+}
+
+impl Simulation {
+    pub(super) fn new(exercise: &Exercise, scenario: Scenario, variant: Variant) -> Self {
+        Self {
+            name: exercise.folder(),
+            scenario,
+            variant,
+            bug: None,
+        }
+    }
+
+    pub(super) fn with_bug(self, bug: Bug) -> Self {
+        Self {
+            bug: Some(bug),
+            ..self
+        }
+    }
+
+    /// Its name in reports and in the lab.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// Opens a run at its beginning.
+    pub fn open(&self, seed: u64, keep: Keep) -> Box<dyn Session> {
+        let mut scenario = self.scenario.clone();
+        match self.bug {
+            Some(Bug::Replication(planted)) => {
+                return session::open_with_bug(&self.name, scenario, Seed(seed), keep, planted);
+            }
+            Some(Bug::Storage(planted)) => {
+                for replica in &mut scenario.replicas {
+                    replica.storage.options.planted = planted;
+                }
+            }
+            None => {}
+        }
+        session::open(&self.name, scenario, Seed(seed), keep)
+    }
+
+    /// Runs to the end. A run that does not get there decides the grade.
+    pub(super) fn run(&self, seed: u64) -> Result<FinishedRun, Grade> {
+        let mut run = FinishedRun {
+            session: self.open(seed, Keep::Digest),
+            variant: self.variant,
+            seed,
+        };
+        while run.session.step() {
+            if run.session.position() > EVENTS_MAX {
+                let reason = format!(
+                    "The run was stopped after {EVENTS_MAX} events. Look for an interval or a timeout that is far too short."
+                );
+                return Err(Grade::new(Status::OverLimit, reason));
+            }
+        }
+        match run.session.measure(&[]) {
+            Ok(_) => Ok(run),
+            Err(why) => Err(run.grade(
+                Status::Failed,
+                format!("The run did not finish: {why}."),
+                Story::timeline(run.session.as_ref()),
+            )),
+        }
+    }
+}
+
+impl FinishedRun {
+    /// A grade that points to this run.
+    pub(super) fn grade(&self, status: Status, reason: String, story: Story) -> Grade {
+        Grade {
+            replay: Some(Replay {
+                variant: self.variant,
+                seed: self.seed,
+                at_ms: story.at_ms.ceil() as u64,
+            }),
+            story: story.text,
+            ..Grade::new(status, reason)
+        }
+    }
+}
+
+/// The text of a scenario with settings changed. Each change is `setting = value` and comes from the course's own files.
+pub(super) fn with_settings<'a>(text: &str, changes: impl Iterator<Item = &'a str>) -> String {
+    let known = Settings::of(text);
+    changes.fold(text.to_owned(), |text, change| {
+        let (name, value) = change
+            .split_once('=')
+            .expect("a change is `setting = value`");
+        let place = known
+            .find(name.trim())
+            .expect("the scenario has the setting");
+        let value = settings::read_value(value).expect("the value is TOML");
+        settings::change(&text, [(&place, value.as_str())])
+    })
+}

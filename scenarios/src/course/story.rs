@@ -1,0 +1,195 @@
+//! What happened in a graded run, and the moment worth looking at.
+
+use crate::bounds::{self, Bound, Subject};
+use crate::history::{Completion, Operation};
+use crate::report::text::{paragraph, shorten};
+use crate::report::{FaultReport, VerdictReport};
+use crate::session::Session;
+
+/// A run with more operations than this is summarised instead of listed.
+const LISTED_MAX: usize = 16;
+
+pub(super) struct Story {
+    pub(super) text: String,
+    pub(super) at_ms: f64,
+}
+
+impl Story {
+    /// The checker's account of a violation, or the timeline if the guarantee was not violated.
+    pub(super) fn of_check(session: &dyn Session, check: &str) -> Self {
+        let report = session.report();
+        let violation = report.verdicts.iter().find(|it| it.check == check);
+        let Some(VerdictReport {
+            story,
+            at_ms: Some(at_ms),
+            ..
+        }) = violation
+        else {
+            return Self::timeline(session);
+        };
+        let mut text = String::new();
+        // A checker sees only what clients saw, so its story lacks the causes.
+        for fault in report
+            .faults
+            .iter()
+            .filter(|it| it.from_ms <= *at_ms)
+            .take(LISTED_MAX)
+        {
+            paragraph(
+                &mut text,
+                "  ",
+                &format!("{:.3} ms {}", fault.from_ms, describe_fault(fault)),
+            );
+        }
+        if !text.is_empty() {
+            text.push('\n');
+        }
+        for line in story {
+            paragraph(&mut text, "  ", line);
+        }
+        Self {
+            text,
+            at_ms: *at_ms,
+        }
+    }
+
+    /// The timeline, opened at whatever best explains why a bound was missed.
+    pub(super) fn of_bound(session: &dyn Session, bound: &Bound) -> Self {
+        let mut story = match bound.measure {
+            "unserved-operations" => {
+                let unserved = session.operations().into_iter().find(|it| !it.is_ok());
+                Self::around(session, unserved.as_ref(), "the first that was not served")
+            }
+            "failovers" | "failover-outage" | "two-leaders" => Self::of_failovers(session),
+            _ => Self::of_measure(session, &bound.subject),
+        };
+        let definition = format!("What {} measures: {}.", bound.measure, bound.entry().about);
+        paragraph(&mut story.text, "  ", &definition);
+        story
+    }
+
+    /// The timeline, opened at the slowest operation if operations were measured.
+    pub(super) fn of_measure(session: &dyn Session, subject: &Subject) -> Self {
+        let Subject::Operations { function, load } = subject else {
+            return Self::timeline(session);
+        };
+        let slowest = session
+            .operations()
+            .into_iter()
+            .filter(|it| it.is_ok() && function.is_none_or(|name| it.function.name() == name))
+            .filter(|it| load.as_deref().is_none_or(|name| *it.load == *name))
+            .max_by_key(Operation::latency);
+        Self::around(session, slowest.as_ref(), "the slowest")
+    }
+
+    fn of_failovers(session: &dyn Session) -> Self {
+        let mut story = Self::timeline(session);
+        if let Some(first) = session.outcome().failovers.first() {
+            story.at_ms = first.elected_ms;
+        }
+        story
+    }
+
+    /// The faults, failovers and operations of a run, in order.
+    pub(super) fn timeline(session: &dyn Session) -> Self {
+        Self::around(session, None, "")
+    }
+
+    /// The timeline, with one operation marked by `label`.
+    pub(super) fn around(session: &dyn Session, focus: Option<&Operation>, label: &str) -> Self {
+        let report = session.outcome();
+        let operations = session.operations();
+        let is_short = operations.len() <= LISTED_MAX;
+        let mut events = Vec::new();
+        for fault in report.faults.iter().take(LISTED_MAX) {
+            events.push((fault.from_ms, describe_fault(fault)));
+        }
+        for failover in report.failovers.iter().take(LISTED_MAX) {
+            events.push((
+                failover.elected_ms,
+                format!("{} becomes the leader", failover.leader),
+            ));
+        }
+        for operation in &operations {
+            let at_ms = operation.intended_at.as_millis_f64();
+            if focus.is_some_and(|it| it.id == operation.id) {
+                events.push((at_ms, format!("{} ({label})", describe(operation))));
+            } else if is_short {
+                events.push((at_ms, describe(operation)));
+            }
+        }
+        events.sort_by(|a, b| a.0.total_cmp(&b.0));
+        let mut text = String::new();
+        for (at_ms, event) in &events {
+            paragraph(&mut text, &format!("{at_ms:>8.1} ms  "), event);
+        }
+        if !is_short {
+            let counts = report.operations;
+            text += &format!(
+                "  Of {} operations, {} succeeded, {} failed and {} have an unknown outcome.\n",
+                operations.len(),
+                counts.ok,
+                counts.fail,
+                counts.info
+            );
+        }
+        let never_begun = bounds::find("operations-never-begun").expect("a measure");
+        if let Ok([Some(count @ 1..)]) = session.measure(&[(never_begun, Subject::Run)]).as_deref()
+        {
+            text += &format!(
+                "  Another {count} never began, because the clients were still waiting for answers.\n"
+            );
+        }
+        let completed = focus
+            .or(operations.last())
+            .and_then(|it| it.completed.as_ref());
+        Self {
+            text,
+            at_ms: completed.map_or(report.virtual_ms, |it| it.at.as_millis_f64()),
+        }
+    }
+}
+
+fn describe_fault(fault: &FaultReport) -> String {
+    match fault.to_ms {
+        Some(ms) => format!("fault: {}, until {ms:.1} ms", fault.fault),
+        None => format!("fault: {}", fault.fault),
+    }
+}
+
+fn describe(operation: &Operation) -> String {
+    let quote = |value: &crate::history::Value| format!("\"{}\"", shorten(&value.to_string(), 60));
+    let argument = operation
+        .function
+        .argument()
+        .as_ref()
+        .map(quote)
+        .unwrap_or_default();
+    let request = format!(
+        "{}: {} {} {argument}",
+        operation.user,
+        operation.function.name(),
+        operation.key
+    );
+    let Some(completed) = &operation.completed else {
+        return format!("{request} is never answered");
+    };
+    let outcome = match &completed.completion {
+        Completion::Ok(_) if operation.is_update() => "is acknowledged".to_owned(),
+        Completion::Ok(_) => format!(
+            "returns {}",
+            operation.returned().map_or("nothing".to_owned(), quote)
+        ),
+        Completion::Fail(why) => format!("fails ({why})"),
+        Completion::Info(why) => format!("ends with an unknown outcome ({why})"),
+    };
+    let replica = completed
+        .replica
+        .as_ref()
+        .map(|name| format!(", answered by {name}"))
+        .unwrap_or_default();
+    format!(
+        "{request} {outcome} at {:.1} ms{replica}",
+        completed.at.as_millis_f64()
+    )
+}

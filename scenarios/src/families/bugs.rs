@@ -1,0 +1,31 @@
+//! The planted bugs that exercises of the course can name. A scenario file cannot ask for one.
+
+use std::any::Any;
+
+use seedbed_protocols::replication::{chain, leaderless, multi_leader, single_leader, tables};
+use seedbed_protocols::storage;
+
+/// A planted bug.
+#[derive(Clone, Copy, Debug)]
+pub(crate) enum Bug {
+    /// In a replication protocol: a value of that protocol's `Planted` type.
+    Replication(&'static dyn Any),
+    /// In the storage engine of every replica.
+    Storage(storage::Planted),
+}
+
+/// The bugs by name.
+#[rustfmt::skip]
+pub(crate) const CATALOG: &[(&str, Bug)] = &[
+    ("ack-before-sync", Bug::Replication(&single_leader::Planted::AckBeforeSync)),
+    ("serve-before-replay", Bug::Replication(&single_leader::Planted::ServeBeforeReplay)),
+    ("skip-entry-after-reconnect", Bug::Replication(&single_leader::Planted::SkipEntryAfterReconnect)),
+    ("vote-for-anybody", Bug::Replication(&single_leader::Planted::VoteForAnybody)),
+    ("trust-every-statement", Bug::Replication(&tables::Planted::TrustEveryStatement)),
+    ("dirty-as-clean", Bug::Replication(&chain::Planted::DirtyAsClean)),
+    ("ignore-causes", Bug::Replication(&multi_leader::Planted::IgnoreCauses)),
+    ("forget-deletes", Bug::Replication(&multi_leader::Planted::ForgetDeletes)),
+    ("half-is-quorum", Bug::Replication(&leaderless::Planted::HalfIsQuorum)),
+    ("reap-at-once", Bug::Replication(&leaderless::Planted::ReapAtOnce)),
+    ("lsm-drops-tombstones-early", Bug::Storage(storage::Planted::LsmDropsTombstonesEarly)),
+];
