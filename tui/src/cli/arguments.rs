@@ -15,7 +15,7 @@ use seedbed_scenarios::report::WIDTH_MIN;
 use seedbed_scenarios::sweep::{Seeds, Shard};
 use seedbed_sim::Span;
 
-use super::{compare, exit, predict, shrink, store};
+use super::{compare, course, exit, predict, shrink, store};
 use crate::layout::{SMALLEST, Size};
 
 const EXAMPLES: &str = "Examples:
@@ -92,6 +92,13 @@ pub enum Command {
         /// For people or for programs
         #[arg(long, value_enum, default_value_t)]
         format: Format,
+    },
+    /// Work on the exercises of the course, or grade them
+    #[command(after_help = course::EXAMPLES)]
+    Course {
+        /// What to do
+        #[command(flatten)]
+        options: course::Options,
     },
     /// Print a scenario's file
     #[command(after_help = "Examples:

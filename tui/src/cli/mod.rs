@@ -3,6 +3,7 @@
 pub mod arguments;
 mod check;
 pub mod compare;
+pub mod course;
 mod draw;
 pub mod exit;
 pub mod output;
@@ -221,6 +222,7 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
         Some(Command::Check { options }) => check::check(&options),
         Some(Command::Predict { options }) => predict::predict(&options),
         Some(Command::Store { options, command }) => store::store(&options, &command),
+        Some(Command::Course { options }) => course::course(&options),
         Some(Command::Schema) => {
             print_exactly(&file::schema())?;
             Ok(Exit::Done)

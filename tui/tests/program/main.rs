@@ -5,6 +5,7 @@ mod bench;
 mod check;
 mod cli;
 mod compare;
+mod course;
 mod families;
 mod predict;
 mod store;

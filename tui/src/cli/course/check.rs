@@ -1,0 +1,115 @@
+//! `seedbed course check`: grade a learner's own answers and explain the results.
+
+use anyhow::ensure;
+use seedbed_scenarios::course::{EXERCISES, Exercise, Grade, RunCount, Status};
+
+use super::folder::Folder;
+use super::limits::Limits;
+use super::progress_file::Progress;
+use super::{compile, replay};
+use crate::cli::exit::Exit;
+use crate::cli::output::{print, tell};
+use crate::cli::progress;
+
+pub(super) fn check(
+    folder: &Folder,
+    exercise: Option<&'static Exercise>,
+    limits: Limits,
+) -> anyhow::Result<Exit> {
+    let exercises = match exercise.or_else(|| folder.current_exercise()) {
+        Some(exercise) => {
+            folder.require_started(exercise)?;
+            vec![exercise]
+        }
+        None => EXERCISES
+            .iter()
+            .filter(|it| folder.has_started(it))
+            .collect(),
+    };
+    ensure!(
+        !exercises.is_empty(),
+        "no exercise has been started in {}; run `{}`, or name your course folder with --dir",
+        folder.root().display(),
+        folder.command("start", &EXERCISES[0]),
+    );
+    let is_single = exercises.len() == 1;
+    let mut exit = Exit::Done;
+    for exercise in exercises {
+        let grade = grade_and_record(folder, exercise, limits)?;
+        let heading = format!(
+            "Exercise {} ({}): {}\n",
+            exercise.number(),
+            exercise.title(),
+            grade.status.name()
+        );
+        match grade.status {
+            Status::Invalid => tell(&format!("{heading}\n{}", grade.to_text())),
+            Status::Passed if !is_single => print(&heading)?,
+            _ => print(&format!(
+                "{heading}\n{}\n{}\n",
+                grade.to_text(),
+                next_steps(folder, exercise, &grade)
+            ))?,
+        }
+        exit = match (exit, grade.status) {
+            (Exit::BadInput, _) | (_, Status::Invalid) => Exit::BadInput,
+            (_, Status::Passed) => exit,
+            _ => Exit::NotAsExpected,
+        };
+    }
+    Ok(exit)
+}
+
+fn grade_and_record(folder: &Folder, exercise: &Exercise, limits: Limits) -> anyhow::Result<Grade> {
+    let file = match folder.read_answer(exercise) {
+        Ok(file) => file,
+        Err(error) => return Ok(Grade::invalid(&format!("{error:#}"))),
+    };
+    let bar = progress::bar(1, 0);
+    let advance = |count: RunCount| {
+        bar.set_length(count.total as u64);
+        bar.set_position(count.done as u64);
+    };
+    let grade = match exercise.grade(file.answer(), &advance) {
+        Some(grade) => Ok(grade),
+        None => compile::grade(exercise, &file.text, limits, &advance),
+    };
+    bar.finish_and_clear();
+    let grade = grade?;
+    Progress::update(folder, exercise, |record| {
+        let digest = Some(file.answer().digest());
+        if record.checked != digest {
+            record.attempts = record.attempts.saturating_add(1);
+        }
+        record.checked = digest;
+        record.passed = grade.status == Status::Passed;
+        record.steps = grade.steps;
+    })?;
+    Ok(grade)
+}
+
+fn next_steps(folder: &Folder, exercise: &Exercise, grade: &Grade) -> String {
+    let mut commands = Vec::new();
+    if let Some(moment) = &grade.replay {
+        let command = |verb| replay::command(folder, verb, exercise, moment.variant, moment.seed);
+        commands.push(("Replay:", command("replay")));
+        commands.push((
+            "In the lab:",
+            format!("{} --at {}ms", command("lab"), moment.at_ms),
+        ));
+    }
+    if grade.status == Status::Passed {
+        commands.push(("Explanation:", folder.command("solution", exercise)));
+        commands.extend(
+            EXERCISES
+                .get(exercise.number())
+                .map(|next| ("Next:", folder.command("start", next))),
+        );
+    } else {
+        commands.push(("Hint:", folder.command("hint", exercise)));
+    }
+    commands
+        .iter()
+        .map(|(label, command)| format!("{label:13}{command}\n"))
+        .collect()
+}

@@ -1,0 +1,154 @@
+//! A learner's course folder.
+
+use std::env;
+use std::fs::{self, File};
+use std::io::Read;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, ensure};
+use seedbed_scenarios::course::{Answer, EXERCISES, Exercise};
+use seedbed_scenarios::encoding;
+
+pub(super) const DEFAULT_NAME: &str = "seedbed-course";
+const PROGRESS_FILE: &str = "seedbed-progress.json";
+const FILE_BYTES_MAX: u64 = 256 * 1024;
+
+pub(super) struct Folder {
+    /// Empty for the current directory, so that paths print without `./`.
+    root: PathBuf,
+    /// Whether commands need `--dir` to find it.
+    is_explicit: bool,
+}
+
+/// An answer file that has been read.
+pub(super) struct AnswerFile {
+    pub(super) name: String,
+    pub(super) text: String,
+}
+
+impl AnswerFile {
+    pub(super) fn answer(&self) -> Answer<'_> {
+        Answer {
+            file: &self.name,
+            text: &self.text,
+        }
+    }
+}
+
+impl Folder {
+    pub(super) fn at(root: &Path) -> Self {
+        Self {
+            root: root.to_owned(),
+            is_explicit: true,
+        }
+    }
+
+    /// The folder given by `--dir`, or else the one that contains the current directory, or else the default.
+    pub(super) fn locate(dir: Option<&Path>) -> Self {
+        if let Some(dir) = dir {
+            return Self::at(dir);
+        }
+        let current = env::current_dir().unwrap_or_default();
+        let root = match current.ancestors().position(|it| Self::at(it).exists()) {
+            Some(depth) => std::iter::repeat_n("..", depth).collect(),
+            None => PathBuf::from(DEFAULT_NAME),
+        };
+        Self {
+            root,
+            is_explicit: false,
+        }
+    }
+
+    /// Whether it holds any work of the course.
+    pub(super) fn exists(&self) -> bool {
+        self.progress_path().is_file() || EXERCISES.iter().any(|it| self.has_started(it))
+    }
+
+    pub(super) fn root(&self) -> &Path {
+        if self.root.as_os_str().is_empty() {
+            Path::new(".")
+        } else {
+            &self.root
+        }
+    }
+
+    pub(super) fn progress_path(&self) -> PathBuf {
+        self.root.join(PROGRESS_FILE)
+    }
+
+    pub(super) fn exercise_path(&self, exercise: &Exercise) -> PathBuf {
+        self.root.join(exercise.folder())
+    }
+
+    pub(super) fn answer_path(&self, exercise: &Exercise) -> PathBuf {
+        self.exercise_path(exercise)
+            .join(exercise.kind.answer_file())
+    }
+
+    pub(super) fn has_started(&self, exercise: &Exercise) -> bool {
+        self.answer_path(exercise).symlink_metadata().is_ok()
+    }
+
+    pub(super) fn require_started(&self, exercise: &Exercise) -> anyhow::Result<()> {
+        ensure!(
+            self.has_started(exercise),
+            "{} does not exist; run `{}`, or name your course folder with --dir",
+            self.answer_path(exercise).display(),
+            self.command("start", exercise),
+        );
+        Ok(())
+    }
+
+    /// The exercise whose folder contains the current directory.
+    pub(super) fn current_exercise(&self) -> Option<&'static Exercise> {
+        let current = fs::canonicalize(".").ok()?;
+        EXERCISES.iter().find(|it| {
+            fs::canonicalize(self.exercise_path(it)).is_ok_and(|path| current.starts_with(path))
+        })
+    }
+
+    pub(super) fn read_answer(&self, exercise: &Exercise) -> anyhow::Result<AnswerFile> {
+        let path = self.answer_path(exercise);
+        Ok(AnswerFile {
+            name: path.display().to_string(),
+            text: read_text(&path)?,
+        })
+    }
+
+    /// A command for an exercise in this folder, ready to paste into a shell.
+    pub(super) fn command(&self, verb: &str, exercise: &Exercise) -> String {
+        let command = format!("seedbed course {verb} {}", exercise.number());
+        if !self.is_explicit {
+            return command;
+        }
+        let root = self.root().display().to_string();
+        if root
+            .chars()
+            .all(|c| c.is_alphanumeric() || "/._-".contains(c))
+        {
+            format!("{command} --dir={root}")
+        } else {
+            format!("{command} --dir='{}'", root.replace('\'', "'\\''"))
+        }
+    }
+}
+
+/// Reads a small text file in any supported encoding.
+pub(super) fn read_text(path: &Path) -> anyhow::Result<String> {
+    let name = path.display().to_string();
+    let context = || format!("can't read {name}");
+    // Opening a named pipe would block forever.
+    ensure!(
+        fs::metadata(path).with_context(context)?.is_file(),
+        "{name} is not a regular file"
+    );
+    let mut bytes = Vec::new();
+    File::open(path)
+        .and_then(|file| file.take(FILE_BYTES_MAX + 1).read_to_end(&mut bytes))
+        .with_context(context)?;
+    ensure!(
+        bytes.len() as u64 <= FILE_BYTES_MAX,
+        "{name} is too large; expected at most {FILE_BYTES_MAX} bytes"
+    );
+    Ok(encoding::decode(&name, &bytes)?)
+}

@@ -1,0 +1,198 @@
+//! `seedbed course grade`: many learners at once. Each answer runs in its own process, and nothing is written to their folders.
+
+use std::env;
+use std::num::NonZeroUsize;
+use std::path::{Path, PathBuf};
+
+use anyhow::{Context, ensure};
+use clap::{Args, ValueEnum};
+use seedbed_scenarios::course::{EXERCISES, Exercise, Grade, Kind, Status, lookup};
+use seedbed_scenarios::visible;
+use serde::Serialize;
+
+use super::compile;
+use super::folder::{DEFAULT_NAME, Folder};
+use super::limits::{Ending, Limits};
+use crate::cli::output::{print_exactly, tell};
+use crate::cli::{progress, workers};
+
+#[derive(Args, Debug)]
+#[group(id = "grading")]
+pub(super) struct Options {
+    /// One course folder for each learner
+    #[arg(required = true, value_name = "FOLDER")]
+    folders: Vec<PathBuf>,
+    /// Output format
+    #[arg(long, value_enum, default_value = "csv")]
+    format: GradeFormat,
+    /// Grade only these exercises, such as 1,2,5
+    #[arg(long, value_name = "LIST", value_delimiter = ',', value_parser = lookup)]
+    exercises: Vec<&'static Exercise>,
+    /// How many answers to grade at a time [default: the number of processors]
+    #[arg(long, value_name = "N")]
+    jobs: Option<NonZeroUsize>,
+    #[command(flatten)]
+    limits: Limits,
+}
+
+#[derive(Clone, Copy, Debug, ValueEnum)]
+enum GradeFormat {
+    Csv,
+    Json,
+}
+
+#[derive(Serialize)]
+struct Gradebook<'a> {
+    schema: u32,
+    learners: Vec<Learner<'a>>,
+}
+
+#[derive(Serialize)]
+struct Learner<'a> {
+    learner: String,
+    passed: usize,
+    exercises: &'a [Row],
+}
+
+#[derive(Serialize)]
+struct Row {
+    exercise: usize,
+    name: &'static str,
+    kind: &'static str,
+    status: Status,
+    steps: Option<usize>,
+    reason: String,
+}
+
+pub(super) fn grade(options: &Options) -> anyhow::Result<()> {
+    let folders = options
+        .folders
+        .iter()
+        .map(|path| submission(path))
+        .collect::<anyhow::Result<Vec<_>>>()?;
+    let exercises: Vec<_> = EXERCISES
+        .iter()
+        .filter(|it| options.exercises.is_empty() || options.exercises.contains(it))
+        .collect();
+    let count = folders.len() * exercises.len();
+    let bar = progress::bar(count as u64, 0);
+    let rows = workers::all(count, workers::count(options.jobs).min(count), |index| {
+        let exercise = exercises[index % exercises.len()];
+        let grade = grade_isolated(&folders[index / exercises.len()], exercise, options.limits)?;
+        bar.inc(1);
+        Ok(Row {
+            exercise: exercise.number(),
+            name: exercise.slug,
+            kind: exercise.kind.name(),
+            status: grade.status,
+            steps: grade.steps,
+            reason: grade.reason,
+        })
+    });
+    bar.finish_and_clear();
+    let rows = rows?.into_iter().collect::<anyhow::Result<Vec<_>>>()?;
+    let learners: Vec<_> = options
+        .folders
+        .iter()
+        .zip(rows.chunks(exercises.len()))
+        .map(|(path, rows)| Learner {
+            learner: path.display().to_string(),
+            passed: rows.iter().filter(|it| it.status == Status::Passed).count(),
+            exercises: rows,
+        })
+        .collect();
+    print_exactly(&match options.format {
+        GradeFormat::Csv => csv(&learners),
+        GradeFormat::Json => {
+            serde_json::to_string(&Gradebook {
+                schema: 1,
+                learners,
+            })? + "\n"
+        }
+    })
+}
+
+/// The child process's side of [`grade_isolated`].
+pub(super) fn grade_one(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
+    let file = folder.read_answer(exercise)?;
+    let grade = exercise
+        .grade(file.answer(), &|_| {})
+        .context("a build exercise is not graded by simulation")?;
+    print_exactly(&serde_json::to_string(&grade)?)
+}
+
+/// A learner may hand in the course folder itself or the folder that contains it.
+fn submission(path: &Path) -> anyhow::Result<Folder> {
+    ensure!(
+        path.symlink_metadata().is_ok(),
+        "there is no folder {}",
+        path.display()
+    );
+    let candidates = [Folder::at(path), Folder::at(&path.join(DEFAULT_NAME))];
+    Ok(candidates
+        .into_iter()
+        .find(Folder::exists)
+        .unwrap_or_else(|| {
+            tell(&format!("warning: {} contains no answers", path.display()));
+            Folder::at(path)
+        }))
+}
+
+fn grade_isolated(folder: &Folder, exercise: &Exercise, limits: Limits) -> anyhow::Result<Grade> {
+    if !folder.has_started(exercise) {
+        return Ok(Grade::new(Status::Missing, ""));
+    }
+    let file = match folder.read_answer(exercise) {
+        Ok(file) => file,
+        Err(error) => return Ok(Grade::invalid(&format!("{error:#}"))),
+    };
+    if exercise.kind == Kind::Build {
+        return compile::grade(exercise, &file.text, limits, &|_| {});
+    }
+    let mut command = limits.command(env::current_exe().context("can't find the seedbed program")?);
+    command
+        .current_dir(folder.root())
+        .args(["course", "grade-one", exercise.slug]);
+    Ok(match limits.run(&mut command)? {
+        Ending::OverLimit(grade) => grade,
+        Ending::Succeeded(output) | Ending::Failed(output) => serde_json::from_str(&output)
+            .unwrap_or_else(|_| {
+                Grade::invalid(&format!(
+                    "The grader stopped on this answer: {}",
+                    output.trim()
+                ))
+            }),
+    })
+}
+
+fn csv(learners: &[Learner<'_>]) -> String {
+    let mut text = "learner,exercise,name,kind,status,steps,reason\n".to_owned();
+    for learner in learners {
+        for row in learner.exercises {
+            text += &format!(
+                "{},{},{},{},{},{},{}\n",
+                csv_field(&learner.learner),
+                row.exercise,
+                row.name,
+                row.kind,
+                row.status.name(),
+                row.steps.map(|it| it.to_string()).unwrap_or_default(),
+                csv_field(&row.reason),
+            );
+        }
+    }
+    text
+}
+
+/// Quotes a field as RFC 4180 says, and keeps a spreadsheet from reading it as a formula.
+fn csv_field(text: &str) -> String {
+    let mut field = visible::line(text).into_owned();
+    if field.starts_with(['=', '+', '-', '@']) {
+        field.insert(0, '\'');
+    }
+    if field.contains([',', '"']) {
+        format!("\"{}\"", field.replace('"', "\"\""))
+    } else {
+        field
+    }
+}

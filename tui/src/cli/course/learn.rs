@@ -1,0 +1,159 @@
+//! The commands that run nothing: `list`, `start`, `hint`, `solution` and `progress`.
+
+use std::fs;
+
+use anyhow::Context;
+use seedbed_scenarios::course::{EXERCISES, Exercise, Kind};
+use serde_json::json;
+
+use super::folder::Folder;
+use super::progress_file::{Progress, Record};
+use crate::cli::arguments::Format;
+use crate::cli::output::{OutputFile, print, print_exactly};
+
+pub(super) fn list(format: Format) -> anyhow::Result<()> {
+    if format == Format::Json {
+        let exercises: Vec<_> = EXERCISES
+            .iter()
+            .map(|it| {
+                json!({
+                    "exercise": it.number(),
+                    "name": it.slug,
+                    "topic": it.topic,
+                    "kind": it.kind.name(),
+                    "title": it.title(),
+                })
+            })
+            .collect();
+        return print_exactly(&format!(
+            "{}\n",
+            json!({ "schema": 1, "exercises": exercises })
+        ));
+    }
+    let mut text = String::new();
+    for topic in EXERCISES.chunk_by(|a, b| a.topic == b.topic) {
+        text += &format!("{}\n", topic[0].topic);
+        for it in topic {
+            text += &format!(
+                "{:>4}  {:9}  {:21}  {}\n",
+                it.number(),
+                it.kind.name(),
+                it.slug,
+                it.title()
+            );
+        }
+    }
+    print(&format!("{text}\nBegin with `seedbed course start 1`.\n"))
+}
+
+pub(super) fn start(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
+    let mut text = format!("{}\n", exercise.instructions());
+    for (name, contents) in exercise.files() {
+        let path = folder.exercise_path(exercise).join(name);
+        if path.symlink_metadata().is_ok() {
+            text += &format!("Kept     {}\n", path.display());
+            continue;
+        }
+        let parent = path.parent().expect("the file is in the exercise's folder");
+        fs::create_dir_all(parent).with_context(|| format!("can't create {}", parent.display()))?;
+        OutputFile::new(&path, false)?.write(|out| out.write_all(contents.as_bytes()))?;
+        text += &format!("Created  {}\n", path.display());
+    }
+    print(&format!(
+        "{text}\nEdit {}, then run `{}`.\n",
+        folder.answer_path(exercise).display(),
+        folder.command("check", exercise)
+    ))
+}
+
+pub(super) fn hint(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
+    folder.require_started(exercise)?;
+    let hints = exercise.hints();
+    let total = hints.len();
+    let shown = Progress::update(folder, exercise, |it| {
+        it.hints = it.hints.saturating_add(1).min(total)
+    })?
+    .hints;
+    for (index, hint) in hints[..shown].iter().enumerate() {
+        print(&format!("Hint {} of {total}\n{hint}\n\n", index + 1))?;
+    }
+    if shown < total {
+        print("Run the command again for the next hint.\n")
+    } else {
+        print(&format!(
+            "That was the last hint. `{}` shows a solution.\n",
+            folder.command("solution", exercise)
+        ))
+    }
+}
+
+pub(super) fn solution(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
+    if folder.exists() {
+        Progress::update(folder, exercise, |it| it.saw_solution = true)?;
+    }
+    let action = match exercise.kind {
+        Kind::Predict | Kind::Build => "Write this in",
+        Kind::Configure => "Change these settings (`a.b` is the field `b` of the table `a`) in",
+        Kind::Find => "Add this to the original",
+    };
+    print(&format!(
+        "{action} {}:\n\n{}\n{}",
+        exercise.kind.answer_file(),
+        exercise.solution,
+        exercise.explanation
+    ))
+}
+
+pub(super) fn progress(folder: &Folder) -> anyhow::Result<()> {
+    let progress = Progress::load(folder)?;
+    let mut text = String::new();
+    let mut remaining = Vec::new();
+    for exercise in EXERCISES {
+        let record = progress.of(exercise);
+        let is_current = folder
+            .read_answer(exercise)
+            .is_ok_and(|it| Some(it.answer().digest()) == record.checked);
+        if !(is_current && record.passed) {
+            remaining.push(exercise);
+        }
+        let state = match record.checked {
+            _ if !folder.has_started(exercise) => continue,
+            None => "started",
+            Some(_) if !is_current => "edited",
+            Some(_) if record.passed => "passed",
+            Some(_) => "not passed",
+        };
+        text += format!(
+            "{:>4}  {:21}  {state:10}  {}",
+            exercise.number(),
+            exercise.slug,
+            notes(&record)
+        )
+        .trim_end();
+        text.push('\n');
+    }
+    text += &format!(
+        "Passed {} of {} exercises.\n",
+        EXERCISES.len() - remaining.len(),
+        EXERCISES.len()
+    );
+    if let Some(next) = remaining.first() {
+        let verb = if folder.has_started(next) {
+            "check"
+        } else {
+            "start"
+        };
+        text += &format!("Next: {}\n", folder.command(verb, next));
+    }
+    print(&text)
+}
+
+fn notes(record: &Record) -> String {
+    let notes = [
+        (record.attempts > 0).then(|| format!("attempts: {}", record.attempts)),
+        record.steps.map(|steps| format!("steps: {steps}")),
+        (record.hints > 0).then(|| format!("hints: {}", record.hints)),
+        record.saw_solution.then(|| "solution seen".to_owned()),
+    ];
+    notes.into_iter().flatten().collect::<Vec<_>>().join(", ")
+}

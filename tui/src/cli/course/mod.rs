@@ -1,0 +1,134 @@
+//! `seedbed course`: the files and processes around [`seedbed_scenarios::course`], which decides the grades.
+//!
+//! ```text
+//! seedbed-course/              a learner's folder
+//!   seedbed-progress.json      results of checks, and hints shown
+//!   01-lost-reply/             one folder for each exercise that was started
+//! ```
+//!
+//! `check` and `grade` use the same graders. `grade` runs each answer in a child process with limits, and ignores the progress
+//! file, which a learner can edit.
+
+mod check;
+mod compile;
+mod folder;
+mod grade;
+mod learn;
+mod limits;
+mod progress_file;
+mod replay;
+
+use std::path::PathBuf;
+
+use anyhow::ensure;
+use clap::{Args, Subcommand};
+use seedbed_scenarios::course::{Exercise, lookup};
+use seedbed_sim::Span;
+
+use self::folder::Folder;
+use self::limits::Limits;
+use super::arguments::{Format, ReportLayout, parse_span};
+use super::exit::Exit;
+
+pub(super) const EXAMPLES: &str = "Examples:
+  seedbed course list
+  seedbed course start 1
+  seedbed course check 1
+  seedbed course hint 1
+  seedbed course grade class/* --format csv";
+
+const CHECK_HELP: &str = "Exit status:
+  0  every answer passed
+  1  an answer is wrong or exceeded a limit
+  2  an answer cannot be read or compiled, or changes something that the exercise fixes";
+
+const GRADE_HELP: &str = "Answers to build exercises are Rust code. They run with your permissions, as under `cargo test`. \
+Grade code that you do not trust in a container.";
+
+/// The arguments of `seedbed course`.
+#[derive(Args, Debug)]
+pub struct Options {
+    /// Your course folder [default: the one you are in, or ./seedbed-course]
+    #[arg(long, value_name = "FOLDER", global = true)]
+    dir: Option<PathBuf>,
+    #[command(subcommand)]
+    command: Command,
+}
+
+#[derive(Debug, Subcommand)]
+enum Command {
+    /// List the exercises
+    List {
+        /// Output format
+        #[arg(long, value_enum, default_value_t)]
+        format: Format,
+    },
+    /// Create the files of an exercise and print its task; existing files are kept
+    Start(Selected),
+    /// Check an answer
+    #[command(after_help = CHECK_HELP)]
+    Check {
+        /// The exercise's number or name [default: the one whose folder you are in, or all that you have started]
+        #[arg(value_parser = lookup)]
+        exercise: Option<&'static Exercise>,
+        #[command(flatten)]
+        limits: Limits,
+    },
+    /// Show the next hint
+    Hint(Selected),
+    /// Show a solution and its explanation
+    Solution(Selected),
+    /// Show which exercises you have passed
+    Progress,
+    /// Run the scenario of an exercise as the check does, and print the report
+    Replay {
+        #[command(flatten)]
+        run: replay::Run,
+        #[command(flatten)]
+        layout: ReportLayout,
+    },
+    /// Open the scenario of an exercise in the lab
+    Lab {
+        #[command(flatten)]
+        run: replay::Run,
+        /// The virtual time to open, such as 120ms
+        #[arg(long, value_name = "TIME", value_parser = parse_span)]
+        at: Option<Span>,
+    },
+    /// Grade the folders of many learners
+    #[command(after_help = GRADE_HELP)]
+    Grade(grade::Options),
+    /// Print the grade of one answer as JSON; `grade` runs this as a child process
+    #[command(hide = true)]
+    GradeOne(Selected),
+}
+
+#[derive(Args, Debug)]
+struct Selected {
+    /// The exercise's number or name
+    #[arg(value_parser = lookup)]
+    exercise: &'static Exercise,
+}
+
+pub(super) fn course(options: &Options) -> anyhow::Result<Exit> {
+    let folder = Folder::locate(options.dir.as_deref());
+    match &options.command {
+        Command::Check { exercise, limits } => return check::check(&folder, *exercise, *limits),
+        Command::Replay { run, layout } => return replay::report(&folder, run, *layout),
+        Command::List { format } => learn::list(*format),
+        Command::Start(it) => learn::start(&folder, it.exercise),
+        Command::Hint(it) => learn::hint(&folder, it.exercise),
+        Command::Solution(it) => learn::solution(&folder, it.exercise),
+        Command::Progress => learn::progress(&folder),
+        Command::Lab { run, at } => replay::lab(&folder, run, *at),
+        Command::Grade(grading) => {
+            ensure!(
+                options.dir.is_none(),
+                "`grade` takes its folders as arguments; leave out --dir"
+            );
+            grade::grade(grading)
+        }
+        Command::GradeOne(it) => grade::grade_one(&folder, it.exercise),
+    }?;
+    Ok(Exit::Done)
+}

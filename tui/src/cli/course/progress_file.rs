@@ -1,0 +1,79 @@
+//! `seedbed-progress.json`: what a learner has done so far.
+
+use std::collections::BTreeMap;
+
+use anyhow::{anyhow, ensure};
+use seedbed_scenarios::course::Exercise;
+use serde::{Deserialize, Serialize};
+
+use super::folder::{Folder, read_text};
+use crate::cli::output::OutputFile;
+
+const SCHEMA: u32 = 1;
+
+#[derive(Serialize, Deserialize)]
+pub(super) struct Progress {
+    schema: u32,
+    /// By slug.
+    exercises: BTreeMap<String, Record>,
+}
+
+#[derive(Clone, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub(super) struct Record {
+    /// The digest of the answer that was checked last.
+    pub(super) checked: Option<String>,
+    pub(super) passed: bool,
+    /// How often a changed answer was checked.
+    pub(super) attempts: u32,
+    pub(super) steps: Option<usize>,
+    pub(super) hints: usize,
+    pub(super) saw_solution: bool,
+}
+
+impl Progress {
+    pub(super) fn load(folder: &Folder) -> anyhow::Result<Self> {
+        let path = folder.progress_path();
+        if !path.exists() {
+            return Ok(Self {
+                schema: SCHEMA,
+                exercises: BTreeMap::new(),
+            });
+        }
+        let progress: Self = serde_json::from_str(&read_text(&path)?).map_err(|error| {
+            anyhow!("{}: {error}\nRepair or delete this file. Your answers are not in it, and `seedbed course check` records their results again.", path.display())
+        })?;
+        ensure!(
+            progress.schema == SCHEMA,
+            "{} has schema {}; this version of Seedbed reads schema {SCHEMA}",
+            path.display(),
+            progress.schema
+        );
+        Ok(progress)
+    }
+
+    pub(super) fn of(&self, exercise: &Exercise) -> Record {
+        self.exercises
+            .get(exercise.slug)
+            .cloned()
+            .unwrap_or_default()
+    }
+
+    /// Changes one record and returns it. The file is read again first, since a long check may have overlapped another command.
+    pub(super) fn update(
+        folder: &Folder,
+        exercise: &Exercise,
+        change: impl FnOnce(&mut Record),
+    ) -> anyhow::Result<Record> {
+        let mut progress = Self::load(folder)?;
+        change(
+            progress
+                .exercises
+                .entry(exercise.slug.to_owned())
+                .or_default(),
+        );
+        let json = serde_json::to_string_pretty(&progress)?;
+        OutputFile::new(&folder.progress_path(), true)?.write(|out| writeln!(out, "{json}"))?;
+        Ok(progress.of(exercise))
+    }
+}

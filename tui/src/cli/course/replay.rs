@@ -1,0 +1,130 @@
+//! `seedbed course replay` and `lab`: one of the grader's runs again. `seedbed run` cannot do that, because a scenario file has no
+//! way to ask for a planted bug.
+
+use std::io::{self, IsTerminal};
+
+use anyhow::ensure;
+use clap::Args;
+use seedbed_scenarios::course::{Exercise, Simulation, Variant, lookup};
+use seedbed_scenarios::file::ScenarioErrors;
+use seedbed_scenarios::session::{Keep, Session};
+use seedbed_scenarios::sweep::replay_command;
+use seedbed_sim::{Instant, Span};
+
+use super::folder::Folder;
+use crate::cli::arguments::{ReportLayout, Seed};
+use crate::cli::colours_are_wanted;
+use crate::cli::exit::Exit;
+use crate::cli::output::{self, print};
+use crate::host::{Host, Library};
+use crate::layout::SMALLEST;
+use crate::model::{Entry, Model};
+use crate::theme::Theme;
+
+#[derive(Args, Debug)]
+pub(super) struct Run {
+    /// The exercise's number or name
+    #[arg(value_parser = lookup)]
+    exercise: &'static Exercise,
+    #[command(flatten)]
+    seed: Seed,
+    /// In a predict exercise, run the scenario of this question
+    #[arg(long, value_name = "N")]
+    question: Option<usize>,
+    /// In a find exercise, run the correct code
+    #[arg(long, conflicts_with = "question")]
+    without_bug: bool,
+}
+
+impl Run {
+    fn variant(&self) -> Variant {
+        match self.question {
+            Some(number) => Variant::Question(number),
+            None if self.without_bug => Variant::WithoutBug,
+            None => Variant::Main,
+        }
+    }
+}
+
+/// The `replay` or `lab` command that selects a run.
+pub(super) fn command(
+    folder: &Folder,
+    verb: &str,
+    exercise: &Exercise,
+    variant: Variant,
+    seed: u64,
+) -> String {
+    let command = folder.command(verb, exercise);
+    match variant {
+        Variant::Main => format!("{command} --seed {seed}"),
+        Variant::WithoutBug => format!("{command} --seed {seed} --without-bug"),
+        Variant::Question(number) => format!("{command} --seed {seed} --question {number}"),
+    }
+}
+
+pub(super) fn report(folder: &Folder, run: &Run, layout: ReportLayout) -> anyhow::Result<Exit> {
+    let report = simulation(folder, run)?
+        .open(run.seed.seed, Keep::Digest)
+        .report();
+    let width = layout.width.unwrap_or_else(output::width);
+    let text = if layout.details {
+        report.to_detailed_text(width)
+    } else {
+        report.to_short_text(width)
+    };
+    // A report suggests `seedbed run`, which would not give this run.
+    let command = command(folder, "replay", run.exercise, run.variant(), report.seed);
+    print(&text.replace(&replay_command(&report.scenario, report.seed), &command))?;
+    Ok(if report.expectations_hold() {
+        Exit::Done
+    } else {
+        Exit::NotAsExpected
+    })
+}
+
+pub(super) fn lab(folder: &Folder, run: &Run, at: Option<Span>) -> anyhow::Result<()> {
+    let simulation = simulation(folder, run)?;
+    let name = simulation.name().to_owned();
+    ensure!(
+        io::stdin().is_terminal() && io::stdout().is_terminal(),
+        "the lab needs a terminal; `seedbed course replay` works without one"
+    );
+    let mut model = Model::new(
+        Vec::new(),
+        SMALLEST,
+        Theme {
+            colour: colours_are_wanted(),
+        },
+    );
+    model.came_from_catalog = false;
+    let mut host = Host::new(simulation);
+    host.open(&mut model, &name, run.seed.seed)
+        .map_err(anyhow::Error::msg)?;
+    if let Some(at) = at {
+        host.seek(&mut model, Some(Instant::ZERO + at));
+    }
+    crate::run::run(model, host)?;
+    Ok(())
+}
+
+fn simulation(folder: &Folder, run: &Run) -> anyhow::Result<Simulation> {
+    folder.require_started(run.exercise)?;
+    let file = folder.read_answer(run.exercise)?;
+    run.exercise
+        .simulation(file.answer(), run.variant())
+        .map_err(|error| match error.downcast::<ScenarioErrors>() {
+            Ok(mistakes) => anyhow::Error::new(*mistakes),
+            Err(other) => anyhow::anyhow!(other),
+        })
+}
+
+/// The bug stays planted when the learner changes the seed in the lab.
+impl Library for Simulation {
+    fn entries(&self) -> Vec<Entry> {
+        Vec::new()
+    }
+
+    fn open(&self, _source: &str, seed: u64) -> Result<Box<dyn Session>, String> {
+        Ok(Self::open(self, seed, Keep::Everything))
+    }
+}
