@@ -36,16 +36,25 @@
         </form>
         <pre class="lab-error" role="alert"></pre>`;
 
-    // The worker's program. Its first message is the compressed module; every later message gets one reply.
-    function workerMain() {
-        async function instantiate(base64) {
-            const text = atob(base64);
-            const bytes = new Uint8Array(text.length).map((_, index) => text.charCodeAt(index));
-            const inflated = new Response(bytes).body.pipeThrough(new DecompressionStream("deflate"));
-            const { instance } = await WebAssembly.instantiate(await new Response(inflated).arrayBuffer());
-            return instance.exports;
-        }
+    // A page that was opened from the disk can't start a worker from a file, so workers are made from functions.
+    function workerUrl(main, ...helpers) {
+        return URL.createObjectURL(new Blob([...helpers, `;(${main})()`], { type: "text/javascript" }));
+    }
 
+    // The worker that decompresses the module, once for all labs of the page.
+    function decoderMain() {
+        self.onmessage = ({ data }) => {
+            const text = atob(data);
+            const compressed = new Uint8Array(text.length);
+            for (let index = 0; index < text.length; index++) compressed[index] = text.charCodeAt(index);
+            const { buffer } = decodeLzma(compressed);
+            self.postMessage(buffer, [buffer]);
+            self.close();
+        };
+    }
+
+    // The worker of one lab. Its first message is the module; every later message gets one reply.
+    function labMain() {
         function call(wasm, message) {
             const view = (address, length) => new Uint8Array(wasm.memory.buffer, address >>> 0, length);
             const reply = () => JSON.parse(new TextDecoder().decode(view(wasm.buffer_address(), wasm.buffer_length())));
@@ -63,7 +72,7 @@
         let instance;
         self.onmessage = async ({ data }) => {
             if (!instance) {
-                instance = instantiate(data);
+                instance = WebAssembly.instantiate(data).then((result) => result.instance.exports);
                 return;
             }
             try {
@@ -77,10 +86,19 @@
     let modulePromise;
     function loadModule() {
         modulePromise ??= new Promise((resolve, reject) => {
+            const decoder = new Worker(workerUrl(decoderMain, decodeLzma));
+            const fail = (event, reason) => {
+                event.preventDefault();
+                decoder.terminate();
+                modulePromise = null;
+                reject(new Error(reason));
+            };
+            decoder.onmessage = ({ data }) => resolve(data);
+            decoder.onerror = (event) => fail(event, "its module could not be decompressed");
             const script = document.createElement("script");
             script.src = MODULE_URL;
-            script.onload = () => resolve(window.seedbedModule);
-            script.onerror = () => reject(new Error("its module could not be loaded"));
+            script.onload = () => decoder.postMessage(window.seedbedModule);
+            script.onerror = (event) => fail(event, "its module could not be loaded");
             document.head.append(script);
         });
         return modulePromise;
@@ -88,7 +106,7 @@
 
     // A worker with one instance of the module. Replies arrive in the order of the calls.
     class LabWorker {
-        static url = URL.createObjectURL(new Blob([`(${workerMain})()`], { type: "text/javascript" }));
+        static url = workerUrl(labMain);
         pending = [];
 
         constructor(module) {
@@ -131,7 +149,7 @@
             this.figure.dataset.state = "starting";
             this.setStatus("Starting the lab…");
             try {
-                const missing = ["WebAssembly", "Worker", "DecompressionStream"].find((name) => !window[name]);
+                const missing = ["WebAssembly", "Worker"].find((name) => !window[name]);
                 if (missing) throw new Error(`this browser has no ${missing}`);
                 const module = await loadModule();
                 this.worker?.stop();
@@ -213,7 +231,7 @@
             if (row.contains(document.activeElement)) this.focus();
             row.replaceChildren(...buttons);
             const options = controls.map((control) => new Option(`${control.title} (${control.key})`, control.id));
-            this.find("select").replaceChildren(new Option("All actions…", ""), ...options);
+            this.find("select").replaceChildren(new Option("Actions…", ""), ...options);
         }
 
         showSettings(link) {
@@ -357,6 +375,6 @@
             lab.visible = entries.at(-1).isIntersecting;
             if (lab.visible && !lab.figure.dataset.state) lab.start();
             lab.scheduleTick();
-        }, { rootMargin: "200px" }).observe(lab.figure);
+        }, { rootMargin: "400px" }).observe(lab.figure);
     }
 })();

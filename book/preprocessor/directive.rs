@@ -28,6 +28,10 @@ pub enum Directive {
     Guarantees(Guarantees),
     /// What a scenario's leader sends under each kind of replication log.
     Logs(String),
+    /// The exercises of a topic.
+    Exercises(String),
+    /// A reference table, by its name.
+    Reference(String),
 }
 
 /// `{{#guarantees SCENARIO seeds=N line='TEXT' way='TEXT' way='TEXT' …}}`
@@ -173,7 +177,7 @@ pub struct Lines {
 }
 
 /// How our directives begin.
-pub(crate) const DIRECTIVES: [&str; 10] = [
+pub(crate) const DIRECTIVES: [&str; 12] = [
     "{{#run",
     "{{#show",
     "{{#screen",
@@ -184,6 +188,8 @@ pub(crate) const DIRECTIVES: [&str; 10] = [
     "{{#lattice",
     "{{#guarantees",
     "{{#logs",
+    "{{#exercises",
+    "{{#reference",
 ];
 
 /// Reads a line of a chapter. `None` where it is no directive of ours (`{{#include …}}` is mdBook's own).
@@ -207,6 +213,9 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
     let name = words.next().unwrap_or_default();
     match name.as_str() {
         "verdicts" => return Ok(Directive::Verdicts(words.collect())),
+        "exercises" => return only_argument(&name, words).map(Directive::Exercises),
+        "reference" => return only_argument(&name, words).map(Directive::Reference),
+        "logs" => return only_argument(&name, words).map(Directive::Logs),
         "lattice" => return Ok(Directive::Lattice),
         "guarantees" => return parse_guarantees(words).map(Directive::Guarantees),
         _ => {}
@@ -215,9 +224,6 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
         .next()
         .filter(|word| !word.contains('='))
         .ok_or_else(|| format!("`{name}` needs the name of a scenario"))?;
-    if name == "logs" {
-        return Ok(Directive::Logs(scenario));
-    }
     let takes: &[&str] = match name.as_str() {
         "run" => &["seed", "change", "to", "part", "expect", "shows"],
         "show" => &["lines"],
@@ -271,6 +277,16 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
             versions: options.versions,
         }),
     })
+}
+
+fn only_argument(
+    directive: &str,
+    mut words: impl Iterator<Item = String>,
+) -> Result<String, String> {
+    match (words.next(), words.next()) {
+        (Some(argument), None) => Ok(argument),
+        _ => Err(format!("`{directive}` takes exactly one name")),
+    }
 }
 
 fn parse_guarantees(words: impl Iterator<Item = String>) -> Result<Guarantees, String> {
@@ -537,7 +553,7 @@ mod tests {
             ),
             (
                 "{{#running ddia/5-3}}",
-                "unknown directive `running`: expected one of run, show, screen, lab, draw, compare, verdicts, lattice, guarantees, logs",
+                "unknown directive `running`: expected one of run, show, screen, lab, draw, compare, verdicts, lattice, guarantees, logs, exercises, reference",
             ),
             ("{{#run ddia/5-3 seed=x}}", "`x` is not a whole number"),
             (

@@ -3,12 +3,14 @@
 use crate::directive::{
     self, Compare, DIRECTIVES, Directive, Draw, Guarantees, Lines, Run, Screen,
 };
+use seedbed_scenarios::course;
+use seedbed_scenarios::file::reference;
 use std::fmt;
 
 /// Where reports and scenario files come from.
 pub trait Lab {
-    /// The report of a run, as the program prints it.
-    fn run(&self, run: &Run) -> Result<String, String>;
+    /// The report of a run, or the part that is asked for, as the program prints it.
+    fn run(&self, run: &Run) -> Result<ReportText, String>;
     /// The file of a scenario.
     fn show(&self, scenario: &str) -> Result<String, String>;
     /// A picture of the lab, as an SVG.
@@ -27,6 +29,15 @@ pub trait Lab {
     fn compare(&self, compare: &Compare) -> Result<(String, String), String>;
     /// A table of what a scenario's leader sends under each kind of replication log, in Markdown.
     fn logs(&self, scenario: &str) -> Result<String, String>;
+}
+
+/// A report, wrapped twice. The style sheet shows the one that fits.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReportText {
+    /// For the full width of a page.
+    pub wide: String,
+    /// For a phone.
+    pub narrow: String,
 }
 
 /// A line of a chapter that can't be expanded.
@@ -82,22 +93,30 @@ fn unescape(line: &str) -> String {
 fn block(directive: &Directive, lab: &impl Lab) -> Result<String, String> {
     match directive {
         Directive::Run(run) => {
-            let report = part(&lab.run(run)?, run.part.as_deref())?;
-            require_phrases(&report, &run.shows)?;
-            Ok(format!("```console\n$ {}\n{report}\n```", command(run)))
+            let report = lab.run(run)?;
+            require_phrases(&report.wide, &run.shows)?;
+            let ellipsis = if run.part.is_some() { "…\n" } else { "" };
+            let layout = |class, text: &str| {
+                console(
+                    class,
+                    &command(run),
+                    &format!("{ellipsis}{}\n{ellipsis}", text.trim_end()),
+                )
+            };
+            Ok(layout("wide", &report.wide) + &layout("narrow", &report.narrow))
         }
         Directive::Screen(screen) => Ok(html(&lab.screen(screen)?)),
         Directive::Lab(screen) => lab.figure(screen),
         Directive::Draw(draw) => Ok(html(&lab.draw(draw)?)),
         Directive::Compare(compare) => {
             let (text, svg) = lab.compare(compare)?;
-            let command = comparison(compare);
-            Ok(format!(
-                "```console\n$ {command}\n{}\n```\n\n{}",
-                text.trim_end(),
-                html(&svg)
-            ))
+            Ok(console("comparison", &comparison(compare), &text) + &html(&svg))
         }
+        Directive::Exercises(topic) => {
+            course::markdown(topic).ok_or_else(|| format!("no exercise has the topic `{topic}`"))
+        }
+        Directive::Reference(name) => reference::markdown(name)
+            .ok_or_else(|| format!("no reference table is called `{name}`")),
         Directive::Verdicts(histories) => lab.verdicts(histories),
         Directive::Guarantees(asked) => lab.guarantees(asked),
         Directive::Logs(scenario) => lab.logs(scenario),
@@ -107,6 +126,12 @@ fn block(directive: &Directive, lab: &impl Lab) -> Result<String, String> {
             Ok(format!("```toml\n{file}\n```"))
         }
     }
+}
+
+/// A command and its output, in an element with a class for the style sheet.
+fn console(class: &str, command: &str, output: &str) -> String {
+    let output = output.trim_end();
+    format!("<div class=\"report {class}\">\n\n```console\n$ {command}\n{output}\n```\n\n</div>\n")
 }
 
 /// Fails unless the output contains every phrase, however it is wrapped or aligned.
@@ -132,8 +157,13 @@ fn html(svg: &str) -> String {
 /// The command that a reader types for the same output.
 fn command(run: &Run) -> String {
     let seed = run.seed.map(|seed| format!(" --seed {seed}"));
+    let details = match run.part.as_deref() {
+        // Only the short report has this part.
+        None | Some("What happened") => "",
+        Some(_) => " --details",
+    };
     format!(
-        "seedbed run {}{}",
+        "seedbed run {}{}{details}",
         run.file_name(),
         seed.unwrap_or_default()
     )
@@ -151,23 +181,6 @@ fn comparison(compare: &Compare) -> String {
         "seedbed compare {}{settings} --seeds {}",
         compare.scenario, compare.seeds
     )
-}
-
-/// The part of a report below `title`, which is underlined in it, with the title itself.
-fn part(report: &str, title: Option<&str>) -> Result<String, String> {
-    let lines: Vec<&str> = report.trim_end().lines().collect();
-    let Some(title) = title else {
-        return Ok(lines.join("\n"));
-    };
-    let is_title = |index: usize| {
-        let below = lines.get(index + 1);
-        below.is_some_and(|line| line.len() > 2 && line.bytes().all(|byte| byte == b'-'))
-    };
-    let begin = (0..lines.len()).find(|&index| is_title(index) && lines[index] == title);
-    let begin = begin.ok_or_else(|| format!("the report has no part called `{title}`"))?;
-    let next = (begin + 1..lines.len()).find(|&index| is_title(index));
-    let wanted = lines[begin..next.unwrap_or(lines.len())].join("\n");
-    Ok(format!("…\n{}\n…", wanted.trim_end()))
 }
 
 fn cut(text: &str, lines: Option<Lines>) -> Result<String, String> {
@@ -191,12 +204,16 @@ mod tests {
     struct Fixture;
 
     impl Lab for Fixture {
-        fn run(&self, run: &Run) -> Result<String, String> {
+        fn run(&self, run: &Run) -> Result<ReportText, String> {
             let file = self.show(&run.scenario)?;
             let (bytes, seed) = (file.len(), run.seed);
-            Ok(format!(
-                "{bytes} bytes\n\nSeed\n----\n{seed:?}\n\nEnd\n---\nfine\n"
-            ))
+            let wide = match run.part.as_deref() {
+                None => format!("{bytes} bytes\n"),
+                Some("Seed") => format!("Seed {seed:?}\n"),
+                Some(title) => return Err(format!("the report has no part called `{title}`")),
+            };
+            let narrow = wide.replace(' ', "\n");
+            Ok(ReportText { wide, narrow })
         }
 
         fn show(&self, scenario: &str) -> Result<String, String> {
@@ -248,7 +265,9 @@ mod tests {
     fn directives_become_blocks_and_the_rest_stays() {
         let text =
             "# Lag\n\n{{#run ddia/5-3}}\n\nWrite `\\{{#show X}}`.\n{{#show ddia/5-3 lines=1}}\n";
-        let expected = "# Lag\n\n```console\n$ seedbed run ddia/5-3\n23 bytes\n\nSeed\n----\nNone\n\nEnd\n---\nfine\n```\n\n\
+        let expected = "# Lag\n\n\
+                        <div class=\"report wide\">\n\n```console\n$ seedbed run ddia/5-3\n23 bytes\n```\n\n</div>\n\
+                        <div class=\"report narrow\">\n\n```console\n$ seedbed run ddia/5-3\n23\nbytes\n```\n\n</div>\n\n\n\
                         Write `{{#show X}}`.\n```toml\nschema = 1\n```\n";
         assert_eq!(expand(text, &Fixture), Ok(expected.into()));
     }
@@ -264,10 +283,10 @@ mod tests {
 
     #[test]
     fn a_part_of_a_report_is_shown_by_its_title() {
-        let text = "{{#run ddia/5-3 seed=7 part=Seed}}\n{{#run ddia/5-3 part=End}}";
-        let expected = "```console\n$ seedbed run ddia/5-3 --seed 7\n…\nSeed\n----\nSome(7)\n…\n```\n\
-                        ```console\n$ seedbed run ddia/5-3\n…\nEnd\n---\nfine\n…\n```\n";
-        assert_eq!(expand(text, &Fixture), Ok(expected.into()));
+        let page = expand("{{#run ddia/5-3 seed=7 part=Seed}}", &Fixture).unwrap();
+        let expected =
+            "```console\n$ seedbed run ddia/5-3 --seed 7 --details\n…\nSeed Some(7)\n…\n```\n";
+        assert!(page.contains(expected), "{page}");
     }
 
     #[test]
@@ -285,16 +304,17 @@ mod tests {
 
     #[test]
     fn a_run_of_an_edited_scenario_shows_the_command_for_a_file() {
-        let text = "{{#run ddia/5-3 change='a' to='b' part=End}}";
-        let expected = "```console\n$ seedbed run my-5-3.toml\n…\nEnd\n---\nfine\n…\n```\n";
-        assert_eq!(expand(text, &Fixture), Ok(expected.into()));
+        let page = expand("{{#run ddia/5-3 change='a' to='b'}}", &Fixture).unwrap();
+        let expected = "```console\n$ seedbed run my-5-3.toml\n23 bytes\n```\n";
+        assert!(page.contains(expected), "{page}");
     }
 
     #[test]
     fn a_comparison_is_a_table_and_a_picture() {
         let text = "{{#compare a set='b={ c = 1 },2' set=d=1,2 seeds=1..9}}";
-        let expected = "```console\n$ seedbed compare a --set 'b={ c = 1 },2' --set d=1,2 --seeds 1..9\n\
-                        2 settings\n```\n\n<div>\n<svg>\n</svg>\n</div>\n\n";
+        let expected = "<div class=\"report comparison\">\n\n\
+                        ```console\n$ seedbed compare a --set 'b={ c = 1 },2' --set d=1,2 --seeds 1..9\n\
+                        2 settings\n```\n\n</div>\n<div>\n<svg>\n</svg>\n</div>\n\n";
         assert_eq!(expand(text, &Fixture), Ok(expected.into()));
     }
 

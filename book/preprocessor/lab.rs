@@ -1,7 +1,7 @@
 //! The catalog's scenarios, run as the program runs them.
 
 use crate::directive::{Change, Compare, Draw, Guarantees, Run, Screen};
-use crate::expand::{Lab, require_phrases};
+use crate::expand::{Lab, ReportText, require_phrases};
 use crate::figure;
 use crate::guarantees;
 use crate::logs;
@@ -18,6 +18,10 @@ use seedbed_sim::{Instant, Seed};
 
 /// The seed that the program uses where none is given.
 const DEFAULT_SEED: u64 = 1;
+
+/// The width of reports on a page and on a phone. `lab.css` has the same numbers.
+const WIDE_COLUMNS: usize = 88;
+const NARROW_COLUMNS: usize = 50;
 
 /// The size of the screen in pictures.
 const SCREEN: Size = Size {
@@ -116,12 +120,21 @@ impl Lab for Catalog {
         guarantees::table(asked, &self.show(&asked.scenario)?)
     }
 
-    fn run(&self, run: &Run) -> Result<String, String> {
+    fn run(&self, run: &Run) -> Result<ReportText, String> {
         let edited = (run.scenario.as_str(), run.change.as_ref());
         let session = self.open(edited, &run.file_name(), run.seed, Keep::Digest)?;
         let report = session.report();
         check_expectations(run, &report)?;
-        Ok(report.to_text())
+        let wrapped = |columns| match &run.part {
+            None => Ok(report.to_short_text(columns)),
+            Some(title) => report
+                .part_text(title, columns)
+                .ok_or_else(|| format!("the report has no part called `{title}`")),
+        };
+        Ok(ReportText {
+            wide: wrapped(WIDE_COLUMNS)?,
+            narrow: wrapped(NARROW_COLUMNS)?,
+        })
     }
 
     fn show(&self, scenario: &str) -> Result<String, String> {
@@ -229,27 +242,25 @@ mod tests {
     use seedbed_scenarios::draw::Frame;
 
     fn run(scenario: &str, change: Option<(&str, &str)>) -> Result<String, String> {
-        Catalog.run(&Run {
-            scenario: scenario.into(),
-            seed: Some(7),
-            change: change.map(|(from, to)| Change {
-                from: from.into(),
-                to: to.into(),
-            }),
-            part: None,
-            expect_met: None,
-            shows: Vec::new(),
-        })
+        Catalog
+            .run(&Run {
+                scenario: scenario.into(),
+                seed: Some(7),
+                change: change.map(|(from, to)| Change {
+                    from: from.into(),
+                    to: to.into(),
+                }),
+                part: None,
+                expect_met: None,
+                shows: Vec::new(),
+            })
+            .map(|report| report.wide)
     }
 
     #[test]
     fn a_scenario_runs_with_the_seed_that_is_asked_for() {
         let report = run("ddia/5-3", None).expect("a scenario of the catalog");
-        let seed = report.lines().find(|line| line.starts_with("seed"));
-        assert_eq!(
-            seed.map(|line| line.split_whitespace().last()),
-            Some(Some("7"))
-        );
+        assert!(report.contains("seedbed run ddia/5-3 --seed 7"), "{report}");
     }
 
     #[test]

@@ -16,6 +16,6 @@ mod site;
 
 pub use chapters::expand_book;
 pub use directive::{Change, Compare, Directive, Draw, Guarantees, Lines, Run, Screen, Show};
-pub use expand::{Lab, Problem, expand};
+pub use expand::{Lab, Problem, ReportText, expand};
 pub use lab::Catalog;
 pub use site::build_site;

@@ -6,6 +6,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use anyhow::{Context, ensure};
+use lzma_rust2::{LzmaOptions, LzmaWriter};
 
 use crate::links;
 
@@ -33,7 +34,7 @@ pub fn build_site(module: Option<PathBuf>) -> anyhow::Result<()> {
             "{} is not a WebAssembly module",
             module.display()
         );
-        fs::write(site.join("lab/module.js"), module_script(&bytes))
+        fs::write(site.join("lab/module.js"), module_script(&bytes)?)
             .context("can't write lab/module.js")?;
     } else {
         writeln!(
@@ -80,11 +81,19 @@ fn build_module(root: &Path) -> anyhow::Result<PathBuf> {
     Ok(root.join(format!("target/wasm/{TARGET}/lab/seedbed_lab.wasm")))
 }
 
-/// The module as a script, because a page opened from the disk may load scripts but may not fetch files. It is compressed here
-/// because many static servers do not compress.
-fn module_script(module: &[u8]) -> String {
-    let compressed = miniz_oxide::deflate::compress_to_vec_zlib(module, 8);
-    format!("window.seedbedModule = \"{}\";\n", base64(&compressed))
+/// The module as a script, because a page opened from the disk may load scripts but may not fetch files.
+/// `lzma.js` decompresses it.
+fn module_script(module: &[u8]) -> io::Result<String> {
+    let mut options = LzmaOptions::with_preset(6);
+    // WebAssembly has no alignment: the previous byte predicts the next one, and the position does not.
+    options.lc = 4;
+    options.pb = 0;
+    let mut writer = LzmaWriter::new_use_header(Vec::new(), &options, Some(module.len() as u64))?;
+    writer.write_all(module)?;
+    Ok(format!(
+        "window.seedbedModule = \"{}\";\n",
+        base64(&writer.finish()?)
+    ))
 }
 
 fn base64(bytes: &[u8]) -> String {

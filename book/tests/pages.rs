@@ -143,6 +143,22 @@ fn every_directive_of_the_book_can_be_expanded() {
 }
 
 #[test]
+fn every_page_of_the_course_has_a_lab() {
+    let summary = fs::read_to_string(source().join("SUMMARY.md")).expect("a summary");
+    let course = summary
+        .split("\n# ")
+        .find(|part| part.starts_with("The course"))
+        .expect("a course");
+    for page in targets(course)
+        .iter()
+        .filter(|page| !["exercises.md", "your-protocol.md"].contains(&page.as_str()))
+    {
+        let text = fs::read_to_string(source().join(page)).expect("a page");
+        assert!(text.contains("\n{{#lab "), "{page}");
+    }
+}
+
+#[test]
 fn a_broken_expectation_fails_its_page() {
     let repaired = r#"run ddia/5-3 change='routing = "any-follower"' to='routing = "leader"'"#;
     let expand = |directive: &str| {
@@ -162,6 +178,10 @@ fn a_broken_expectation_fails_its_page() {
     for (directive, message) in [
         (&*format!("{repaired} expect=met"), "does not meet"),
         ("run ddia/5-3 expect=unmet", "meets its expectations"),
+        ("run ddia/5-3 part=Verdict", "no part called"),
+        ("exercises lags", "no exercise"),
+        ("exercises lag load", "exactly one"),
+        ("reference nothing", "no reference table"),
         ("run ddia/5-3 expect=maybe", "met or unmet"),
         ("run ddia/5-3 shows='split brain'", "expects `split brain`"),
         ("lab ddia/5-3 shows='seed 4'", "expects `seed 4`"),
