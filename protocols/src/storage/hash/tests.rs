@@ -464,7 +464,7 @@ fn the_log_is_shipped_across_segments_until_a_merge_has_dropped_it() {
 }
 
 #[test]
-fn an_empty_engine_is_small_and_a_key_takes_some_fifty_bytes_besides_itself() {
+fn an_empty_engine_is_small_and_a_key_takes_some_twenty_bytes_besides_itself() {
     let mut disk = instant_disk();
     let (engine, _) = HashEngine::open(&mut disk, &EngineOptions::default()).unwrap();
     assert!(size_of::<HashEngine>() as u64 + engine.stats().memory_bytes < 4096);
@@ -480,7 +480,7 @@ fn an_empty_engine_is_small_and_a_key_takes_some_fifty_bytes_besides_itself() {
     directory.verify();
     let per_key = directory.memory_bytes() / 100_000;
     assert!(
-        (50..80).contains(&per_key),
+        (30..40).contains(&per_key),
         "{per_key} bytes for a key of 16"
     );
 }
@@ -507,7 +507,6 @@ fn removed_keys_leave_the_others_to_be_found_and_their_bytes_come_back() {
     for i in 0..5_000 {
         let kept = (i % 50 == 0).then(|| place(i));
         assert_eq!(directory.get(&key(i)), kept);
-        assert_eq!(directory.get_likely(&key(i)), kept);
         assert_eq!(copy.get(&key(i)), Some(place(i)));
     }
     assert!(directory.memory_bytes() * 4 < full, "{full} before");
@@ -518,10 +517,10 @@ fn removed_keys_leave_the_others_to_be_found_and_their_bytes_come_back() {
 #[test]
 fn keys_of_one_hash_are_told_apart() {
     let key = |i: u32| Bytes::from(format!("{i:08}"));
-    // Of so many hashes of 32 bits some are alike.
+    // Slots keep the upper bits of a hash, and among so many keys some share them.
     let mut by_hash = BTreeMap::new();
     let mut alike = (0..400_000).filter_map(|i| {
-        let hash = xxhash_rust::xxh3::xxh3_64(&key(i)) as u32;
+        let hash = xxhash_rust::xxh3::xxh3_64(&key(i)) >> 32;
         by_hash.insert(hash, i).map(|before| (key(before), key(i)))
     });
     let (one, other) = alike.next().expect("two keys with the same hash");
@@ -625,7 +624,8 @@ proptest! {
     fn the_directory_does_what_a_map_does(
         steps in proptest::collection::vec((0..60_u32, any::<bool>(), 0..9_u32), 0..400)
     ) {
-        let place = |i: u32| Place { offset: u64::from(i), segment: i, bytes: i + 1 };
+        // Places of every encoded length, so that entries grow, shrink and move.
+        let place = |i: u32| Place { offset: u64::MAX >> (i * 7), segment: u32::MAX >> (i * 4).min(31), bytes: u32::MAX >> (i % 5 * 7) };
         let mut directory = Directory::default();
         let mut model = BTreeMap::new();
         let mut fork = None;
