@@ -146,6 +146,13 @@ pub fn push_line(key: &[u8], value: &[u8], spelling: Spelling, out: &mut Vec<u8>
         (value, r#","value":"#, r#","value_hex":"#),
     ];
     for (bytes, as_text, as_hex) in fields {
+        if spelling == Spelling::Text && is_plain_ascii(bytes) {
+            out.extend_from_slice(as_text.as_bytes());
+            out.push(b'"');
+            out.extend_from_slice(bytes);
+            out.push(b'"');
+            continue;
+        }
         match std::str::from_utf8(bytes) {
             Ok(text) if spelling == Spelling::Text => {
                 out.extend_from_slice(as_text.as_bytes());
@@ -164,18 +171,20 @@ pub fn push_line(key: &[u8], value: &[u8], spelling: Spelling, out: &mut Vec<u8>
     out.push(b'}');
 }
 
-/// Pushes a text as JSON has it.
-fn push_quoted(text: &str, out: &mut Vec<u8>) {
-    // All bytes are looked at, so that many are at once.
-    let is_plain = |byte: u8| (byte >= b' ') & (byte != b'"') & (byte != b'\\');
-    if text.bytes().fold(true, |all, byte| all & is_plain(byte)) {
-        out.push(b'"');
-        out.extend_from_slice(text.as_bytes());
-        out.push(b'"');
-    } else {
-        let quoted = serde_json::to_string(text).expect("text is JSON");
-        out.extend_from_slice(quoted.as_bytes());
+/// Whether these bytes can stand between JSON's quotes as they are, and need no check for UTF-8.
+fn is_plain_ascii(bytes: &[u8]) -> bool {
+    let is_plain = |byte: &u8| (b' '..0x80).contains(byte) & (*byte != b'"') & (*byte != b'\\');
+    // A block without branches is checked with a few vector instructions. The last block overlaps the one before it.
+    let block = |block: &[u8; 16]| block.iter().fold(true, |all, byte| all & is_plain(byte));
+    match bytes.last_chunk() {
+        Some(last) => block(last) && bytes.as_chunks().0.iter().all(block),
+        None => bytes.iter().all(is_plain),
     }
+}
+
+/// Pushes a text as a JSON string.
+fn push_quoted(text: &str, out: &mut Vec<u8>) {
+    serde_json::to_writer(out, text).expect("a vector takes any text");
 }
 
 /// A row of a table, without the end of its line.

@@ -149,7 +149,11 @@ impl<'a> Newest<'a> {
             if self.direction == ScanDirection::Forward {
                 self.sorted.reverse();
             }
-            out.append(&mut self.sorted);
+            if out.is_empty() {
+                *out = self.sorted;
+            } else {
+                out.append(&mut self.sorted);
+            }
             return None;
         }
         let rows = self.keys.into_iter();
