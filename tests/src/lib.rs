@@ -16,6 +16,7 @@
 //! | `architecture` | the walls between the crates stand, and what is said to be absent is absent |
 //! | `swarm` | whatever clusters, loads and faults are drawn, the protocol keeps what it promises |
 //! | `promises` | each mode of replication keeps what it promises inside its budget of faults, and not beyond |
+//! | `multi_leader` | under storms, several leaders converge, keep causal order, and report all that they discard |
 //! | `storage` | every storage engine survives every crash, error and flipped bit, and all of them agree |
 //! | `storage_planted` | each bug that was planted in a storage engine is caught by one of these tests |
 //! | `released`, `released_program` | scenarios, stores and programs made with a released version keep working |
@@ -26,6 +27,7 @@ pub mod compare;
 pub mod engines;
 pub mod faulty;
 pub mod long;
+pub mod multi_leader;
 pub mod promises;
 pub mod runs;
 pub mod sources;

@@ -178,6 +178,23 @@ end = "2s"
     )
 }
 
+/// Calls `test`, which counts acknowledged operations, with ten thousand seeds on two threads. `FROM=6000` resumes an interrupted run.
+///
+/// # Panics
+/// When `test` does.
+#[allow(clippy::print_stdout, reason = "long runs say how far they are")]
+pub fn ten_thousand(name: &str, test: impl Fn(u64) -> u64 + Sync) {
+    let from = std::env::var("FROM").ok();
+    let from: u64 = from.map_or(0, |it| it.parse().expect("a number"));
+    let half = |first: u64| (from + first..10_000).step_by(2).map(&test).sum::<u64>();
+    let acknowledged: u64 = std::thread::scope(|scope| {
+        let halves = [0, 1].map(|first| scope.spawn(move || half(first)));
+        let halves = halves.map(|half| half.join().expect("no promise was broken"));
+        halves.iter().sum()
+    });
+    println!("{name}: seeds {from}..10000, {acknowledged} operations acknowledged");
+}
+
 /// The `[[service]]` that a mode needs; empty where it needs none.
 pub fn service(mode: &Mode) -> String {
     match mode.service {

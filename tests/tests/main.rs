@@ -8,6 +8,7 @@ mod demands;
 mod determinism;
 mod driving;
 mod judged;
+mod multi_leader;
 mod nondeterminism;
 mod planted;
 mod promises;

@@ -8,7 +8,7 @@ use seedbed_protocols::replication::single_leader::Planted;
 use seedbed_scenarios::promises::{CATALOG, Mode};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::{Instant, Seed};
-use seedbed_tests::promises::{Outcome, draw, run, service};
+use seedbed_tests::promises::{Outcome, draw, run, service, ten_thousand};
 use seedbed_tests::runs::parse;
 use seedbed_tests::sources::{read, table};
 
@@ -40,57 +40,6 @@ fn every_mode_keeps_its_promises_inside_its_budget() {
     }
 }
 
-/// The rules by which several leaders come to agree, besides those that are modes of their own.
-const RULES: &[&str] = &[
-    r#"conflicts = "highest-replica""#,
-    r#"conflicts = "merge""#,
-    r#"conflicts = "siblings""#,
-    r#"conflicts = "handler"
-handler = "longest(values)""#,
-    r#"conflicts = "handler"
-handler_runs = "on-read""#,
-    r#"conflicts = "last-write-wins"
-clock = "hybrid""#,
-    r#"conflicts = "last-write-wins"
-clock = "lamport""#,
-    r#"conflicts = "edits"
-texts = "fugue""#,
-    r#"conflicts = "edits"
-texts = "rga""#,
-    r#"conflicts = "edits"
-texts = "three-way""#,
-];
-
-/// Several leaders that keep to one of these rules.
-fn leaders_with(rule: &'static str) -> Mode {
-    let several = CATALOG.iter().find(|mode| mode.name == "several-leaders");
-    Mode {
-        cluster: rule,
-        ..*several.expect("a mode")
-    }
-}
-
-#[test]
-fn several_leaders_come_to_agree_by_every_rule() {
-    for rule in RULES {
-        let acknowledged = keeps_its_promises(&leaders_with(rule), SEEDS);
-        assert!(acknowledged > 500, "{rule}: {acknowledged}");
-    }
-}
-
-/// Calls `test` with ten thousand seeds, on two threads; `FROM=6000` goes on where a run was interrupted.
-fn ten_thousand(name: &str, test: impl Fn(u64) -> u64 + Sync) {
-    let from = std::env::var("FROM").ok();
-    let from: u64 = from.map_or(0, |it| it.parse().expect("a number"));
-    let half = |first: u64| (from + first..10_000).step_by(2).map(&test).sum::<u64>();
-    let acknowledged: u64 = std::thread::scope(|scope| {
-        let halves = [0, 1].map(|first| scope.spawn(move || half(first)));
-        let halves = halves.map(|half| half.join().expect("no promise was broken"));
-        halves.iter().sum()
-    });
-    println!("{name}: 10,000 seeds, {acknowledged} operations acknowledged");
-}
-
 /// Ten thousand seeds of each mode. `MODE=majority-elections` chooses one.
 #[test]
 #[ignore = "takes minutes"]
@@ -100,16 +49,6 @@ fn ten_thousand_storms_break_no_promise() {
     for mode in CATALOG.iter().filter(is_chosen) {
         ten_thousand(mode.name, |seed| keeps_its_promises(mode, [seed]));
     }
-}
-
-/// The same for several leaders, whose rules take turns.
-#[test]
-#[ignore = "takes minutes"]
-fn ten_thousand_storms_keep_no_leaders_apart_whatever_the_rule() {
-    let modes: Vec<Mode> = RULES.iter().map(|rule| leaders_with(rule)).collect();
-    ten_thousand("several leaders, all rules", |seed| {
-        keeps_its_promises(&modes[seed as usize % modes.len()], [seed])
-    });
 }
 
 /// Each step is tried at so many seeds.

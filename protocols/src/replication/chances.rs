@@ -41,9 +41,12 @@ pub(super) fn chance() -> impl Strategy<Value = Chance> {
 }
 
 impl<P: Process<Request = Request, Reply = Reply> + Inspect> TestCluster<P> {
-    /// Lets it happen. A repeated request of a client is a second one, and nobody promises that it has no second effect, so requests are
-    /// not repeated.
-    pub(super) fn take(&mut self, chance: &Chance, is_request: impl Fn(&P::Message) -> bool) {
+    /// Lets it happen. `is_never_repeated` exempts messages whose second effect the protocol does not rule out.
+    pub(super) fn take(
+        &mut self,
+        chance: &Chance,
+        is_never_repeated: impl Fn(&P::Message) -> bool,
+    ) {
         let host = &mut self.host;
         let in_flight = host.in_flight.len();
         let message = |draw: u8| usize::from(draw) % in_flight.max(1);
@@ -53,7 +56,7 @@ impl<P: Process<Request = Request, Reply = Reply> + Inspect> TestCluster<P> {
             Chance::Deliver(draw) if in_flight > 0 => host.deliver(message(draw)),
             Chance::Repeat(draw) if in_flight > 0 => {
                 let copy = host.in_flight[message(draw)].clone();
-                if !is_request(&copy.message) {
+                if !is_never_repeated(&copy.message) {
                     host.in_flight.push(copy);
                 }
             }

@@ -197,6 +197,12 @@ pub enum Planted {
     SubmitBeforeDurable,
     /// The first leader makes changes of edits before their place in the order is durable.
     OrderBeforeDurable,
+    /// A replica answers a read with a value that a crash can take back.
+    ReadBeforeDurable,
+    /// A leader applies a request again each time it arrives.
+    RepeatRequests,
+    /// A replica resolves conflicts without reporting them.
+    HideConflicts,
 }
 
 /// The settings of a cluster.

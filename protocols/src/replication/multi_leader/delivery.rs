@@ -9,7 +9,9 @@
 //! [report](super::neighbours). If a leader crashes and loses a change that nobody else has, those after it stay in the buffer for good.
 
 use std::collections::BTreeMap;
+use std::sync::Arc;
 
+use bytes::Bytes;
 use seedbed_sim::{Halt, NodeId};
 
 use super::change::{Change, Update};
@@ -17,8 +19,9 @@ use super::config::{Conflicts, Planted};
 use super::message::Sent;
 use super::node::{Cx, Handled};
 use super::note::Note;
+use super::record::Record;
 use super::replica::Replica;
-use crate::versioning::Dot;
+use crate::versioning::{Dot, VersionVector};
 
 /// Changes that wait for others.
 pub(super) type Buffer = BTreeMap<Dot, Sent>;
@@ -54,6 +57,33 @@ impl Replica {
         if has_more {
             self.report_to(from, true, cx);
         }
+        Ok(())
+    }
+
+    /// A neighbour has sent all of its records, which contain the changes in `seen`.
+    pub(super) fn on_copy(
+        &mut self,
+        from: NodeId,
+        records: &[(Bytes, Arc<Record>)],
+        seen: &VersionVector,
+        cx: &mut Cx<'_>,
+    ) -> Handled {
+        // The clock must pass these timestamps as it passes those of changes, or later writes would lose against the copy. A copy
+        // that is too far ahead is sent again after the next report.
+        let versions = records.iter().flat_map(|(_, record)| record.versions());
+        let latest = versions.map(|it| it.stamp).max().unwrap_or_default();
+        if self.clock.receive(latest, cx.wall_clock()).is_err() {
+            return Ok(());
+        }
+        let here = self.surroundings(cx);
+        for (key, conflict) in self.store.merge(cx.disk(), records, seen, here)? {
+            self.tell_conflict(key, conflict, cx);
+        }
+        let records = records.len() as u64;
+        cx.note(Note::TookCopy { from, records });
+        let applied = self.apply_buffered(cx)?;
+        self.spread(&applied, cx);
+        self.report_to(from, true, cx);
         Ok(())
     }
 

@@ -38,13 +38,18 @@
 //!
 //! # Invariants
 //!
-//! 1. A leader answers a write only when it is durable.
+//! 1. A leader answers a write only when it is durable, and a read only when what it returns is. Otherwise a crash could take back
+//!    what a client has seen.
 //! 2. A dot names one change. A leader draws a new actor identifier each time it starts, so that it never reuses a number that others know
 //!    from before the crash.
 //! 3. A replica applies the changes of a leader in their order, and each once.
 //! 4. Replicas that have applied the same changes hold the same, with every rule but [`Conflicts::LastReceived`], and with handlers that
 //!    depend on nothing but the values.
 //! 5. No write disappears silently: what a rule discards is in a [note](Note::Conflict).
+//! 6. A leader applies a request once, however often it arrives (`requests.rs`).
+//!
+//! With `causal_order`, a client that stays with one replica gets causal consistency, unless wall clocks decide which write wins. A
+//! client that moves on after `retry_after` gives that up to stay available.
 //!
 //! # What real systems do
 //!
@@ -73,6 +78,7 @@ mod note;
 mod parts;
 mod record;
 mod replica;
+mod requests;
 mod settings;
 mod store;
 #[cfg(test)]

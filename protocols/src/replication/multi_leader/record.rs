@@ -284,11 +284,33 @@ impl Record {
         match settings.conflicts {
             Conflicts::HighestReplica => self.highest() == Some(version),
             Conflicts::LastReceived | Conflicts::LastWriteWins => self.versions.contains(version),
-            // A handler gets all values, and is responsible for what it drops.
+            Conflicts::Handler if self.resolved.as_ref().is_some_and(|it| self.has_value(it)) => {
+                version.value == self.resolved
+            }
+            // A handler that makes a new value is taken to have merged them all.
             Conflicts::Merge | Conflicts::Siblings | Conflicts::Handler | Conflicts::Edits => {
                 version.value.is_some() || self.values().is_empty()
             }
         }
+    }
+
+    fn has_value(&self, value: &Bytes) -> bool {
+        self.versions
+            .iter()
+            .any(|it| it.value.as_ref() == Some(value))
+    }
+
+    /// What a handler discards if its result is one of the values.
+    pub(super) fn discarded_by(&self, result: &Bytes) -> Option<Conflict> {
+        let others = self
+            .versions
+            .iter()
+            .filter(|it| it.value.as_ref() != Some(result));
+        self.has_value(result).then(|| Conflict {
+            kept: Some(result.clone()),
+            discarded: others.cloned().collect(),
+            loses_later_write: false,
+        })
     }
 
     fn highest(&self) -> Option<&Version> {

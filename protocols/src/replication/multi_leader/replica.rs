@@ -18,12 +18,13 @@ use super::neighbours::{Neighbours, now};
 use super::node::{Cx, Handled, Node};
 use super::note::Note;
 use super::record::{Conflict, Record};
+use super::requests::Admission;
 use super::store::{Receipt, Store};
 use super::texts::{Text, intended};
 use super::transform::Editing;
 use crate::kv::{Content, Operation};
 use crate::replication::node_role::NodeRole;
-use crate::versioning::{ActorId, Dot};
+use crate::versioning::{ActorId, Dot, VersionVector};
 
 /// How many conflicts views show.
 const CONFLICTS_MAX: usize = 4;
@@ -84,18 +85,7 @@ impl NodeRole<Node> for Replica {
                 self.on_changes(from, (&changes, has_more), cx)
             }
             Message::Report { seen, asks } => self.on_report(from, (seen, asks), cx),
-            Message::Copy { records, seen } => {
-                let here = self.surroundings(cx);
-                for (key, conflict) in self.store.merge(cx.disk(), &records, &seen, here)? {
-                    self.tell_conflict(key, conflict, cx);
-                }
-                let records = records.len() as u64;
-                cx.note(Note::TookCopy { from, records });
-                let applied = self.apply_buffered(cx)?;
-                self.spread(&applied, cx);
-                self.report_to(from, true, cx);
-                Ok(())
-            }
+            Message::Copy { records, seen } => self.on_copy(from, &records, &seen, cx),
             Message::Claim { number, key, seen } => self.on_claim(from, number, (key, &seen), cx),
             Message::Verdict { number, is_granted } => {
                 self.on_verdict(from, (number, is_granted), cx)
@@ -145,6 +135,16 @@ impl NodeRole<Node> for Replica {
 }
 
 impl Replica {
+    /// The changes that this replica has applied.
+    pub fn applied(&self) -> &VersionVector {
+        &self.store.seen
+    }
+
+    /// The changes in its log, newest first.
+    pub fn logged_changes(&self) -> impl Iterator<Item = &Arc<Change>> {
+        self.store.latest_changes().map(|sent| &sent.change)
+    }
+
     pub(super) fn is_leader(&self) -> bool {
         self.config.settings.follows[self.id.index()].is_none()
     }
@@ -170,6 +170,17 @@ impl Replica {
             );
             return Ok(());
         }
+        match self.store.requests.admit(asked.client, asked.call) {
+            _ if self.config.settings.planted == Planted::RepeatRequests => {}
+            Admission::New => {}
+            Admission::Stale => return Ok(()),
+            Admission::Applied(number) => {
+                return self.when_durable(
+                    Receipt::Answer(asked.client, acknowledgement(asked, number)),
+                    cx,
+                );
+            }
+        }
         if let Operation::CompareAndSet { expected, .. } = &asked.operation {
             let record = self.store.get(cx.disk(), key)?.unwrap_or_default();
             let content = record
@@ -193,8 +204,10 @@ impl Replica {
         let unresolved = record.unresolved(&settings).filter(|_| self.is_leader());
         let here = self.surroundings(cx);
         let resolved = unresolved.and_then(|values| settings.handler.call(&values, here));
-        let is_resolved = resolved.is_some();
         if let Some(value) = resolved {
+            if let Some(conflict) = record.discarded_by(&value) {
+                self.tell_conflict(key.clone(), conflict, cx);
+            }
             self.accept(key.clone(), Update::Put(value), cx)?;
             record = self.store.get(cx.disk(), key)?.unwrap_or_default();
         }
@@ -203,7 +216,7 @@ impl Replica {
             value: record.content(&settings).map(Content::into_bytes),
             number: 0,
         };
-        if is_resolved {
+        if !self.store.is_durable(key) && settings.planted != Planted::ReadBeforeDurable {
             return self.when_durable(Receipt::Answer(asked.client, answer), cx);
         }
         cx.send(asked.client, answer);
@@ -220,16 +233,15 @@ impl Replica {
                 .concat()
                 .into();
         }
-        let answer = Message::Done {
-            call: asked.call,
-            value: None,
-            number,
-        };
+        let answer = acknowledgement(asked, number);
         if self.config.settings.transforms_texts()
             && let Some(text) = written_text(&asked.operation)
         {
             return match text {
-                Ok(text) => self.edit_text((asked, answer), (&key, text), cx),
+                Ok(text) => {
+                    self.store.requests.record(asked.client, asked.call, number);
+                    self.edit_text((asked, answer), (&key, text), cx)
+                }
                 Err(why) => {
                     self.refuse(asked, (Reason::Refused, why), cx);
                     Ok(())
@@ -250,6 +262,7 @@ impl Replica {
                 return Ok(());
             }
         };
+        self.store.requests.record(asked.client, asked.call, number);
         self.accept(key, update, cx)?;
         match self.config.settings.planted {
             Planted::AcknowledgeBeforeDurable => {
@@ -336,6 +349,9 @@ impl Replica {
     }
 
     pub(super) fn tell_conflict(&mut self, key: Bytes, conflict: Conflict, cx: &mut Cx<'_>) {
+        if self.config.settings.planted == Planted::HideConflicts {
+            return;
+        }
         let conflict = Arc::new(conflict);
         self.conflict_count += 1;
         self.conflicts
@@ -366,6 +382,15 @@ impl Replica {
             Receipt::Order(key, last) => self.order(&key, last, cx),
             Receipt::None => Ok(()),
         }
+    }
+}
+
+/// The answer to a write; `number` is that of the key that it created.
+fn acknowledgement(asked: &Asked, number: u64) -> Message {
+    Message::Done {
+        call: asked.call,
+        value: None,
+        number,
     }
 }
 

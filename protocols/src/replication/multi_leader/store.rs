@@ -13,6 +13,7 @@ use super::config::Settings;
 use super::handler::Surroundings;
 use super::message::{Message, Sent};
 use super::record::{Conflict, Record};
+use super::requests::{self, Requests};
 use super::transform::Shared;
 use crate::inspect::{StartStatus, StorageStatus};
 use crate::kv::Content;
@@ -40,8 +41,12 @@ pub(super) struct Store {
     engine: Box<dyn Engine>,
     start: StartStatus,
     settings: Arc<Settings>,
-    receipts: Receipts<Receipt>,
+    /// Each with the position that it waits for.
+    receipts: Receipts<(Lsn, Receipt)>,
     written: Lsn,
+    /// Keys whose records may not be durable yet, and the position of each record's write.
+    unsynced: BTreeMap<Bytes, Lsn>,
+    pub(super) requests: Requests,
     /// Changes in the order in which they were applied, and the place of the first.
     log: Vector<Sent>,
     first: u64,
@@ -100,6 +105,8 @@ impl Store {
             settings: Arc::clone(settings),
             receipts: Receipts::default(),
             written: Lsn::default(),
+            unsynced: BTreeMap::new(),
+            requests: Requests::default(),
             log: Vector::new(),
             first: 0,
             cut: VersionVector::default(),
@@ -121,6 +128,11 @@ impl Store {
             } else if row.key == CUT {
                 let cut = VersionVector::decode(&row.value);
                 store.cut = cut.map_err(|error| Halt::Corrupt(error.to_string()))?;
+            } else if let [requests::ROW_PREFIX, client @ ..] = &row.key[..] {
+                store
+                    .requests
+                    .recover(client, &row.value)
+                    .map_err(Halt::Corrupt)?;
             } else if let [LOG, place @ ..] = &row.key[..] {
                 let change = Change::decode(&row.value).map_err(Halt::Corrupt)?;
                 if store.log.is_empty() {
@@ -201,11 +213,11 @@ impl Store {
         let (mut record, before) = self.get_or_add(disk, &change.key)?;
         let conflict = record.apply(change, &self.settings, here);
         let place = self.first + self.log.len() as u64;
-        let rows = [
+        let rows = vec![
             self.replace(&change.key, before, record),
             storage::Change::Put(log_key(place), change.encode()),
         ];
-        self.written = self.engine.write(disk, &rows)?;
+        self.write(disk, rows)?;
         self.seen.set(change.dot.actor, change.dot.counter);
         self.latest_stamp = self.latest_stamp.max(change.stamp);
         self.log.push_back(sent);
@@ -223,8 +235,30 @@ impl Store {
         let (mut record, before) = self.get_or_add(disk, key)?;
         change(record.shared_text());
         let row = self.replace(key, before, record);
-        self.written = self.engine.write(disk, &[row])?;
+        Ok(self.write(disk, vec![row])?)
+    }
+
+    /// Writes rows as one batch, together with the request that they apply.
+    fn write(
+        &mut self,
+        disk: &mut dyn Disk,
+        mut rows: Vec<storage::Change>,
+    ) -> Result<(), EngineError> {
+        rows.extend(self.requests.take_unwritten());
+        self.written = self.engine.write(disk, &rows)?;
+        for row in &rows {
+            if let storage::Change::Put(stored, _) = row
+                && let Some(key) = user_key(stored)
+            {
+                self.unsynced.insert(stored.slice_ref(key), self.written);
+            }
+        }
         Ok(())
+    }
+
+    /// Whether the record of this key would survive a crash as it is.
+    pub(super) fn is_durable(&self, key: &Bytes) -> bool {
+        !self.unsynced.contains_key(key)
     }
 
     fn hash_of(&self, key: &[u8], record: &Record) -> u64 {
@@ -264,11 +298,12 @@ impl Store {
             return Ok(());
         }
         let kept = self.log.split_off(self.log.len() - most);
-        self.forget(disk, kept)
+        let rows = self.forget(kept);
+        self.write(disk, rows.into())
     }
 
-    /// Keeps only these changes in the log.
-    fn forget(&mut self, disk: &mut dyn Disk, kept: Vector<Sent>) -> Result<(), EngineError> {
+    /// Keeps only these changes in the log. Returns what is to be written.
+    fn forget(&mut self, kept: Vector<Sent>) -> [storage::Change; 2] {
         let dropped = std::mem::replace(&mut self.log, kept);
         let dots = dropped.iter().map(|it| it.change.dot);
         self.cut
@@ -277,15 +312,13 @@ impl Store {
         self.first += dropped.len() as u64;
         let mut cut = Vec::new();
         self.cut.encode(&mut cut);
-        let rows = [
+        [
             storage::Change::DeleteRange {
                 from,
                 to: Some(log_key(self.first)),
             },
             storage::Change::Put(Bytes::from_static(CUT), cut.into()),
-        ];
-        self.written = self.engine.write(disk, &rows)?;
-        Ok(())
+        ]
     }
 
     /// Merges a copy of another replica's records, which has applied `seen`. The changes behind them are not known here, so neighbours
@@ -298,18 +331,20 @@ impl Store {
         here: Surroundings,
     ) -> Result<Vec<(Bytes, Conflict)>, Halt> {
         let mut conflicts = Vec::new();
+        // One batch: a crash that left half of a copy would show effects without their causes.
+        let mut rows = Vec::new();
         for (key, other) in records {
             let (mut record, before) = self.get_or_add(disk, key)?;
             let conflict = record.merge(other, &self.settings, here);
             conflicts.extend(conflict.map(|it| (key.clone(), it)));
             let stamps = record.versions().iter().map(|it| it.stamp);
             self.latest_stamp = stamps.fold(self.latest_stamp, Ord::max);
-            let row = self.replace(key, before, record);
-            self.written = self.engine.write(disk, &[row])?;
+            rows.push(self.replace(key, before, record));
         }
         self.seen.join(seen);
         self.cut.join(seen);
-        self.forget(disk, Vector::new())?;
+        rows.extend(self.forget(Vector::new()));
+        self.write(disk, rows)?;
         Ok(conflicts)
     }
 
@@ -352,8 +387,12 @@ impl Store {
         disk: &mut dyn Disk,
         receipt: Receipt,
     ) -> Result<Option<Receipt>, Halt> {
-        let receipt = (self.written, receipt);
-        Ok(self.receipts.add(receipt, &mut *self.engine, disk)?)
+        let receipt = (self.written, (self.written, receipt));
+        let Some((_, receipt)) = self.receipts.add(receipt, &mut *self.engine, disk)? else {
+            return Ok(None);
+        };
+        self.unsynced.clear();
+        Ok(Some(receipt))
     }
 
     /// A sync is done. Returns the receipts that can be sent now.
@@ -362,7 +401,11 @@ impl Store {
         disk: &mut dyn Disk,
         ticket: SyncTicket,
     ) -> Result<Vec<Receipt>, Halt> {
-        Ok(self.receipts.on_synced(ticket, &mut *self.engine, disk)?)
+        let due = self.receipts.on_synced(ticket, &mut *self.engine, disk)?;
+        if let Some((durable, _)) = due.last() {
+            self.unsynced.retain(|_, written| *written > *durable);
+        }
+        Ok(due.into_iter().map(|(_, receipt)| receipt).collect())
     }
 
     /// Whether receipts wait for a sync.

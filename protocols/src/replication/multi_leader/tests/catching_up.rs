@@ -2,10 +2,10 @@
 
 use seedbed_sim::{NodeId, Outcome, Reason, Span};
 
-use super::super::{Conflicts, Message, Note, ReadsAt, Settings};
+use super::super::{Clock, Conflicts, Message, Note, ReadsAt, Settings};
 use super::cluster::{Cluster, get, put};
 use crate::inspect::{Inspect, Rest};
-use crate::kv::Request;
+use crate::kv::{Operation, Request};
 use crate::storage::EngineKind;
 
 #[test]
@@ -163,4 +163,62 @@ fn a_client_asks_another_leader_if_its_own_is_down() {
     let request = cluster.ask(0, put("x", "1"));
     cluster.exchange();
     assert!(matches!(cluster.outcome(request), Some(Outcome::Ok(reply)) if reply.by == NodeId(1)));
+}
+
+/// A storm found this (hybrid clocks, seed 45): a leader took a copy without advancing its clock, so its next write lost against a
+/// value that the client had just read.
+#[test]
+fn a_write_after_a_copy_replaces_what_the_copy_brought() {
+    let mut cluster = Cluster::new(Settings {
+        log_max: 2,
+        clock: Clock::Lamport,
+        conflicts: Conflicts::LastWriteWins,
+        ..Settings::new(2)
+    });
+    for number in 0..20 {
+        cluster.write(0, put("x", &number.to_string()));
+    }
+    cluster.lose_messages_of(NodeId(1));
+    cluster.exchange();
+    assert!(
+        cluster
+            .notes()
+            .any(|it| matches!(it, Note::TookCopy { .. }))
+    );
+    assert_eq!(cluster.read(1, "x"), ["19"]);
+    cluster.write(1, put("x", "later"));
+    cluster.exchange();
+    assert_eq!(cluster.everywhere("x"), [["later"]; 2]);
+}
+
+#[test]
+fn a_request_that_arrives_again_after_a_restart_counts_once() {
+    let mut cluster = Cluster::new(Settings::new(2));
+    cluster.ask(
+        0,
+        Operation::Increment {
+            key: "visitors".into(),
+            by: 1,
+        },
+    );
+    let request = cluster.host.in_flight.last().expect("it was sent").clone();
+    assert!(matches!(request.message, Message::Request(_)));
+    cluster.exchange();
+    cluster.host.crash(NodeId(0));
+    cluster.host.boot(NodeId(0));
+    cluster.host.in_flight.push(request);
+    cluster.exchange();
+    assert_eq!(cluster.everywhere("visitors"), [["1"]; 2]);
+}
+
+#[test]
+fn a_crash_does_not_take_back_what_a_client_has_read() {
+    let mut cluster = Cluster::new(Settings::new(2));
+    cluster.exchange();
+    cluster.write(0, put("x", "1"));
+    cluster.host.drain();
+    assert_eq!(cluster.read(1, "x"), ["1"]);
+    cluster.host.crash(NodeId(1));
+    cluster.host.boot(NodeId(1));
+    assert_eq!(cluster.read(1, "x"), ["1"]);
 }

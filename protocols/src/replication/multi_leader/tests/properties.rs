@@ -157,10 +157,7 @@ impl Run {
                 let key = Bytes::from(COUNTER);
                 self.ask(*client, Operation::Increment { key, by: 1 }, Act::Increment);
             }
-            Step::Chance(chance) => {
-                let is_request = |it: &Message| matches!(it, Message::Request(_));
-                self.cluster.take(chance, is_request);
-            }
+            Step::Chance(chance) => self.cluster.take(chance, |_| false),
         }
     }
 

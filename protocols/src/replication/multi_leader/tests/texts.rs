@@ -101,7 +101,7 @@ fn holds((setup, steps): (Setup, Vec<Step>), planted: Planted) -> Result<(), Tes
     for (number, step) in steps.iter().enumerate() {
         match step {
             Step::Chance(chance) => {
-                cluster.take(chance, |it| matches!(it, Message::Request(_)));
+                cluster.take(chance, |_| false);
             }
             Step::Edit {
                 client,

@@ -1,0 +1,132 @@
+//! Storms over several leaders, audited change by change.
+//!
+//! A history shows too little of a multi-leader cluster: merged values were written by no client, and a discarded write looks like an
+//! overwritten one. So these storms run on a [host](seedbed_scenarios::session::host) that also hears every message and note, and an
+//! audit (`audit.rs`) holds them against a model of the conflict rule (`model.rs`). The checkers judge the history as well, where
+//! they apply. Faults are those of the mode `several-leaders`: every kind that leaves durable data alone.
+
+mod audit;
+mod host;
+mod model;
+
+use seedbed_protocols::replication::multi_leader::Planted;
+use seedbed_protocols::replication::multi_leader::topology::Shape;
+use seedbed_scenarios::families::Protocol;
+use seedbed_scenarios::file::model::Writes;
+use seedbed_scenarios::file::{self, Scenario};
+use seedbed_scenarios::promises::{self, Mode};
+use seedbed_sim::{Seed, Span, Stream};
+
+pub use audit::{Counts, Violation};
+
+/// A way to resolve conflicts that converges.
+#[derive(Clone, Copy, Debug)]
+pub struct Policy {
+    /// Its name.
+    pub name: &'static str,
+    /// Its lines in `[cluster]`.
+    cluster: &'static str,
+    writes: Writes,
+    /// The checkers that must find nothing if clients stay with their leaders.
+    checks: &'static [&'static str],
+}
+
+const CONVERGES: &[&str] = &["convergence"];
+const CAUSAL: &[&str] = &["convergence", "cc"];
+const ORDERED: &[&str] = &["convergence", "ccv"];
+const COMPLETE: &[&str] = &["convergence", "durability", "no-duplicated-effect"];
+
+/// Every policy that converges.
+#[rustfmt::skip]
+pub const POLICIES: &[Policy] = &[
+    policy("wall-clock", "conflicts = 'last-write-wins'\nclock = 'wall'", Writes::Put, CONVERGES),
+    policy("hybrid-clock", "conflicts = 'last-write-wins'\nclock = 'hybrid'", Writes::Put, ORDERED),
+    policy("lamport-clock", "conflicts = 'last-write-wins'\nclock = 'lamport'", Writes::Put, ORDERED),
+    policy("highest-replica", "conflicts = 'highest-replica'", Writes::Put, CAUSAL),
+    policy("merge", "conflicts = 'merge'", Writes::Put, CONVERGES),
+    policy("siblings", "conflicts = 'siblings'", Writes::Put, CONVERGES),
+    policy("on-write", "conflicts = 'handler'\nhandler = 'max(values)'", Writes::Put, CAUSAL),
+    policy("on-read", "conflicts = 'handler'\nhandler = 'max(values)'\nhandler_runs = 'on-read'", Writes::Put, CONVERGES),
+    policy("home", "conflicts = 'siblings'\nwrites_at = 'home'", Writes::Put, CONVERGES),
+    policy("counters", "", Writes::Increment, COMPLETE),
+    policy("sets", "", Writes::Add, COMPLETE),
+    policy("fugue", "conflicts = 'edits'\ntexts = 'fugue'", Writes::Type, CONVERGES),
+    policy("rga", "conflicts = 'edits'\ntexts = 'rga'", Writes::Type, CONVERGES),
+    // It keeps once what two people type alike, so typed characters can't be counted.
+    policy("three-way", "conflicts = 'edits'\ntexts = 'three-way'", Writes::Put, CONVERGES),
+    policy("transform", "conflicts = 'edits'\ntexts = 'transform'", Writes::Type, CONVERGES),
+];
+
+const fn policy(
+    name: &'static str,
+    cluster: &'static str,
+    writes: Writes,
+    checks: &'static [&'static str],
+) -> Policy {
+    Policy {
+        name,
+        cluster,
+        writes,
+        checks,
+    }
+}
+
+/// Runs the storm of this seed.
+///
+/// # Errors
+/// The first promise that was broken.
+pub fn storm(policy: &Policy, seed: u64, planted: Planted) -> Result<Counts, Violation> {
+    let (scenario, checks) = draw(policy, seed);
+    let (report, counts) = host::run(&scenario, Seed(seed), planted)?;
+    for check in checks {
+        let verdict = report.verdicts.iter().find(|it| it.check == *check);
+        if verdict.and_then(|it| it.holds) != Some(true) {
+            return Err(Violation {
+                promise: check,
+                details: format!("{verdict:?}"),
+            });
+        }
+    }
+    Ok(counts)
+}
+
+/// The scenario file of a storm.
+pub fn scenario_file(policy: &Policy, seed: u64) -> String {
+    file::write(&draw(policy, seed).0)
+}
+
+/// A cluster with its faults, and the checkers that apply to it.
+fn draw(policy: &Policy, seed: u64) -> (Scenario, &'static [&'static str]) {
+    let mut random = Stream::named(Seed(seed), "multi-leader");
+    // Clients that move between leaders give up causal consistency, and the causal checkers can't tell one delete from another.
+    let roams = matches!(policy.writes, Writes::Put | Writes::Type) && random.below(3) == 0;
+    let mode = Mode {
+        cluster: policy.cluster,
+        promises: if roams { CONVERGES } else { policy.checks },
+        ..*promises::find("several-leaders").expect("a mode")
+    };
+    let mut scenario = crate::promises::draw(&mode, seed, None);
+    let Protocol::MultiLeader(settings) = &mut scenario.cluster.protocol else {
+        unreachable!("the mode has several leaders");
+    };
+    let shapes = [
+        Shape::AllToAll,
+        Shape::AllToAll,
+        Shape::Ring,
+        Shape::Star,
+        Shape::Tree,
+    ];
+    settings.topology = *random.pick(&shapes).expect("a shape");
+    if random.below(2) == 0 {
+        // Buffers overflow, and neighbours need copies.
+        (settings.buffer_max, settings.log_max) = (2, 4);
+    }
+    if roams {
+        scenario.loads[0].deletes_percent = 5;
+    } else {
+        // Longer than a client waits at all.
+        settings.retry_after = Some(Span::from_secs(1));
+        scenario.loads[0].writes = policy.writes;
+    }
+    (scenario, mode.promises)
+}

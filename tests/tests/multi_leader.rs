@@ -1,0 +1,68 @@
+//! Under storms, several leaders converge, keep causal order, and lose only what their policy discards and reports.
+
+use seedbed_protocols::replication::multi_leader::Planted;
+use seedbed_tests::multi_leader::{Counts, POLICIES, Policy, scenario_file, storm};
+use seedbed_tests::promises::ten_thousand;
+
+fn policy(name: &str) -> &'static Policy {
+    POLICIES
+        .iter()
+        .find(|it| it.name == name)
+        .expect("a policy")
+}
+
+fn passes(policy: &Policy, seed: u64) -> Counts {
+    storm(policy, seed, Planted::Nothing).unwrap_or_else(|violation| {
+        panic!(
+            "{violation:?}\nPOLICY={} FROM={seed} cargo test -p seedbed-tests --test suite -- --ignored ten_thousand_audited\n{}",
+            policy.name,
+            scenario_file(policy, seed)
+        )
+    })
+}
+
+#[test]
+fn every_policy_passes_the_audit_under_storms() {
+    for policy in POLICIES {
+        let answers: u64 = (0..6).map(|seed| passes(policy, seed).answers).sum();
+        assert!(answers > 500, "{}: {answers}", policy.name);
+    }
+}
+
+#[test]
+fn handlers_that_pick_one_value_report_the_others() {
+    for name in ["on-write", "on-read"] {
+        assert!(
+            (0..6).all(|seed| passes(policy(name), seed).discarded > 0),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn the_audit_catches_planted_bugs_within_a_thousand_seeds() {
+    for (planted, name, promise) in [
+        (Planted::IgnoreCauses, "siblings", "causal-order"),
+        (Planted::AcknowledgeBeforeDurable, "merge", "nothing-lost"),
+        (Planted::ReadBeforeDurable, "lamport-clock", "nothing-lost"),
+        (Planted::ReplaceUnseen, "siblings", "rule"),
+        (Planted::CopyReplaces, "highest-replica", "rule"),
+        (Planted::RepeatRequests, "counters", "no-duplicated-effect"),
+        (Planted::HideConflicts, "on-write", "discards-reported"),
+    ] {
+        let is_caught =
+            |seed| storm(policy(name), seed, planted).is_err_and(|it| it.promise == promise);
+        assert!((0..1_000).any(is_caught), "{planted:?} goes unnoticed");
+    }
+}
+
+/// The policies take turns, unless `POLICY=siblings` chooses one.
+#[test]
+#[ignore = "takes minutes"]
+fn ten_thousand_audited_storms() {
+    let chosen = std::env::var("POLICY").ok().map(|name| policy(&name));
+    ten_thousand(chosen.map_or("all policies", |it| it.name), |seed| {
+        let policy = chosen.unwrap_or(&POLICIES[seed as usize % POLICIES.len()]);
+        passes(policy, seed).answers
+    });
+}
