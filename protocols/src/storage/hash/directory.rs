@@ -33,8 +33,8 @@ const KEYS_PER_SHARD: usize = 512;
 /// How many keys are worth looking for together: so much of the table as the smallest cache holds with ease.
 pub(super) const WARM_KEYS: usize = 64;
 
-/// About how long an entry with a usual key is. It may end in the next cache line.
-const ENTRY_BYTES: usize = 24;
+/// How long a usual key is. It may end in the next cache line.
+const KEY_BYTES: usize = 16;
 
 /// Where a record is.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -64,8 +64,8 @@ impl Default for Directory {
     }
 }
 
-fn hash_of(key: &[u8]) -> u64 {
-    xxh3_64(key)
+fn hash_of(key: &[u8]) -> u32 {
+    xxh3_64(key) as u32
 }
 
 impl Directory {
@@ -76,7 +76,17 @@ impl Directory {
     #[inline]
     pub(super) fn get(&self, key: &[u8]) -> Option<Place> {
         let hash = hash_of(key);
-        Some(self.shards[self.shard_of(hash)].find(key, hash)?.place)
+        let shard = &self.shards[self.shard_of(hash)];
+        Some(shard.place(shard.find(key, hash)?))
+    }
+
+    /// The place of the first key with this one's hash, which is most likely this key. The record says whether it is, so a
+    /// reader saves a look at the key.
+    #[inline]
+    pub(super) fn get_likely(&self, key: &[u8]) -> Option<Place> {
+        let hash = hash_of(key);
+        let shard = &self.shards[self.shard_of(hash)];
+        Some(shard.place(shard.first_with(hash)?))
     }
 
     /// Brings what a search for these keys looks at into the processor's caches, and changes nothing. Of more than
@@ -92,17 +102,17 @@ impl Directory {
             count += 1;
         }
         let hashes = &hashes[..count];
-        let shard = |hash: u64| &self.shards[self.shard_of(hash)];
+        let shard = |hash: u32| &self.shards[self.shard_of(hash)];
         let mut loaded = 0;
         for &hash in hashes {
-            loaded ^= shard(hash).touch_slot(hash);
+            loaded ^= shard(hash).touch_slots(hash);
         }
         let mut entries: [&[u8]; WARM_KEYS] = [&[]; WARM_KEYS];
         for (entry, &hash) in entries.iter_mut().zip(hashes) {
-            *entry = shard(hash).likely_entry(hash);
+            *entry = shard(hash).likely_key(hash);
         }
         for entry in &entries[..count] {
-            for at in [0, ENTRY_BYTES] {
+            for at in [0, KEY_BYTES] {
                 loaded ^= entry.get(at).map_or(0, |&byte| u32::from(byte));
             }
         }
@@ -113,12 +123,13 @@ impl Directory {
     pub(super) fn insert(&mut self, key: &[u8], place: Place) -> Option<Place> {
         let hash = hash_of(key);
         let before = self.change_shard(hash, |shard| {
-            let found = shard.find(key, hash);
-            match &found {
-                Some(entry) => shard.update(entry, key, place),
-                None => shard.add(key, hash, place),
-            }
-            found.map(|entry| entry.place)
+            let Some(at) = shard.find(key, hash) else {
+                shard.add(key, hash, place);
+                return None;
+            };
+            let before = shard.place(at);
+            shard.update(at, key, place);
+            Some(before)
         });
         self.keys += usize::from(before.is_none());
         if self.keys > self.shards.len() * KEYS_PER_SHARD {
@@ -130,27 +141,28 @@ impl Directory {
     /// Forgets a key; returns where it was.
     pub(super) fn remove(&mut self, key: &[u8]) -> Option<Place> {
         let hash = hash_of(key);
-        let entry = self.shards[self.shard_of(hash)].find(key, hash)?;
-        self.change_shard(hash, |shard| shard.remove(&entry));
+        let shard = &self.shards[self.shard_of(hash)];
+        let at = shard.find(key, hash)?;
+        let place = shard.place(at);
+        self.change_shard(hash, |shard| shard.remove(at));
         self.keys -= 1;
-        Some(entry.place)
+        Some(place)
     }
 
     /// Sets where a key is, if it still is where it was; returns whether it was.
     pub(super) fn repoint(&mut self, key: &[u8], from: Place, to: Place) -> bool {
         let hash = hash_of(key);
-        let found = self.shards[self.shard_of(hash)].find(key, hash);
-        let Some(entry) = found.filter(|entry| entry.place == from) else {
+        let shard = &self.shards[self.shard_of(hash)];
+        let Some(at) = shard.find(key, hash).filter(|at| shard.place(*at) == from) else {
             return false;
         };
-        self.change_shard(hash, |shard| shard.update(&entry, key, to));
+        self.change_shard(hash, |shard| shard.update(at, key, to));
         true
     }
 
     /// All keys, in no order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Place)> {
-        let entries = self.shards.iter().flat_map(|shard| shard.iter());
-        entries.map(|(key, entry)| (key, entry.place))
+        self.shards.iter().flat_map(|shard| shard.iter())
     }
 
     /// Bytes of memory it takes, but for what the allocator adds. What is shared with a copy counts in both.
@@ -174,7 +186,7 @@ impl Directory {
         assert_eq!((keys, bytes), (self.keys, self.bytes), "the counts");
     }
 
-    fn shard_of(&self, hash: u64) -> usize {
+    fn shard_of(&self, hash: u32) -> usize {
         let count = self.shards.len();
         let round = 1 << count.ilog2();
         let hash = hash as usize;
@@ -187,7 +199,7 @@ impl Directory {
     }
 
     /// Changes the shard of a hash, which is copied first if it is shared.
-    fn change_shard<T>(&mut self, hash: u64, change: impl FnOnce(&mut Shard) -> T) -> T {
+    fn change_shard<T>(&mut self, hash: u32, change: impl FnOnce(&mut Shard) -> T) -> T {
         let index = self.shard_of(hash);
         let shard = Arc::make_mut(&mut Arc::make_mut(&mut self.shards)[index]);
         self.bytes -= shard.bytes();
@@ -200,9 +212,9 @@ impl Directory {
     fn split(&mut self) {
         let count = self.shards.len();
         let round = 1 << count.ilog2();
-        let moves = |key: &[u8]| hash_of(key) as usize & (2 * round - 1) == count;
+        let moves = |hash: u32| hash as usize & (2 * round - 1) == count;
         let old = &self.shards[count - round];
-        let (stays, moved) = (old.filtered(|key| !moves(key)), old.filtered(moves));
+        let (stays, moved) = (old.filtered(|hash| !moves(hash)), old.filtered(moves));
         self.bytes = self.bytes - old.bytes() + stays.bytes() + moved.bytes();
         let shards = Arc::make_mut(&mut self.shards);
         shards[count - round] = Arc::new(stays);

@@ -88,7 +88,7 @@
 //! | delete range | a tombstone for each key it covers | those keys |
 //! | open | every key, by hints; every byte of segments without one | 64 KiB, or the longest frame |
 //! | snapshot | merged segments stay until it is released | the directory's pages that change while it is held |
-//! | key directory | | about 20 bytes and the key for each key: [`EngineStats::memory_bytes`] |
+//! | key directory | | about 25 bytes and the key for each key: [`EngineStats::memory_bytes`] |
 //!
 //! # Invariants
 //!
@@ -487,8 +487,18 @@ impl Engine for HashEngine {
         at: Option<SnapshotId>,
     ) -> Result<Option<Bytes>, EngineError> {
         self.check()?;
+        let directory = self.directory_at(at)?;
+        let Some(likely) = directory.get_likely(key) else {
+            return Ok(None);
+        };
+        let read = self.read_value(disk, key, likely);
+        if !matches!(read, Err(EngineError::Corrupt { .. })) {
+            return read.map(Some);
+        }
+        // The record is damaged, or of another key with the same hash.
         match self.directory_at(at)?.get(key) {
             None => Ok(None),
+            Some(place) if place == likely => read.map(Some),
             Some(place) => self.read_value(disk, key, place).map(Some),
         }
     }

@@ -1,16 +1,15 @@
 //! One shard of the [key directory](super::directory): a hash table with open addressing.
 //!
 //! ```text
-//!   slots     upper bits of the hash u16 · where the entry starts u32           at least a quarter are empty
-//!   entries   key length · key · segment · record length · offset · …           numbers are varints
+//!   slot    hash u32 · where the key starts u32 · place: segment 20 bits, record length 16, offset 28
+//!   keys    length (a varint) · key · [place u128] · …
 //! ```
 //!
 //! A key's slot is the first free one from the position that the upper bits of its hash name. A removal moves later slots
-//! forward, so a search ends at the first empty slot, and it reads an entry only if those bits match.
+//! forward, so a search ends at the first empty slot, and it reads a key only if the whole hash matches.
 //!
-//! Every key of a store is in memory, so each byte here limits how large the store can grow. Slots are small because many
-//! are empty; entries are packed into one buffer. A new place overwrites the old one if it fits. Otherwise the entry is
-//! appended again, and the old one is garbage until the shard is rebuilt.
+//! Every key of a store is in memory, so each byte here limits how large the store can grow. A place is packed into its slot,
+//! where a read finds it with one cache miss. The rare place that does not fit is *wide*, and is stored after its key.
 
 use std::ops::Range;
 
@@ -20,295 +19,306 @@ use crate::storage::lsm::varint;
 /// Slots of a shard with its first key.
 const SLOTS_MIN: usize = 4;
 
-/// A shard is rebuilt when its garbage has at least this many bytes and is a quarter of its entries.
-const GARBAGE_BYTES_MIN: usize = 512;
+/// A shard is rebuilt when its garbage has at least this many bytes and is half of its buffer.
+const GARBAGE_BYTES_MIN: usize = 1024;
 
-/// Offsets are padded to this length, which covers 256 MiB, so that a key's next place usually fits.
-const OFFSET_BYTES_MIN: usize = 4;
+const OFFSET_BITS: u32 = 28;
+const LENGTH_BITS: u32 = 16;
+const SEGMENT_BITS: u32 = u64::BITS - OFFSET_BITS - LENGTH_BITS;
 
-#[derive(Clone, Copy, Debug)]
-#[repr(C, packed(2))]
+/// Packed places that no record has, since their length is zero.
+const EMPTY: u64 = 0;
+const WIDE: u64 = 1;
+
+const WIDE_BYTES: usize = size_of::<u128>();
+
+#[derive(Clone, Copy, Debug, Default)]
 struct Slot {
-    tag: u16,
-    entry_at: u32,
+    hash: u32,
+    key_at: u32,
+    place: u64,
 }
 
-impl Slot {
-    const EMPTY: Self = Self {
-        tag: 0,
-        entry_at: u32::MAX,
-    };
-
-    fn is_empty(self) -> bool {
-        self.entry_at == u32::MAX
-    }
-}
-
-/// A key that is in a shard. It is valid until the shard changes.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub(super) struct Entry {
-    pub(super) place: Place,
-    slot: usize,
-    /// Where the place is encoded.
-    encoded: Range<usize>,
-}
-
-/// See the [module](self).
+/// See the [module](self). Methods name a key by the index of its slot, which is valid until the shard changes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shard {
-    /// A power of two of them, or none.
     slots: Vec<Slot>,
     used: usize,
-    entries: Vec<u8>,
-    /// Bytes of `entries` that no slot points to.
+    keys: Vec<u8>,
+    /// Bytes of `keys` that no slot points to.
     garbage_bytes: usize,
 }
 
 impl Shard {
     #[inline]
-    pub(super) fn find(&self, key: &[u8], hash: u64) -> Option<Entry> {
-        let tag = tag_of(hash);
-        let mut at = self.home(tag);
-        loop {
-            at = self.next_with(tag, at)?;
-            let stored = self.key_range(at);
-            if self.entries[stored.clone()] == *key {
-                return Some(self.entry(at, stored.end));
+    pub(super) fn find(&self, key: &[u8], hash: u32) -> Option<usize> {
+        let mut at = self.first_with(hash)?;
+        while self.keys[self.key_range(at)] != *key {
+            at = self.next_with(hash, self.next(at))?;
+        }
+        Some(at)
+    }
+
+    /// The first slot with this hash.
+    #[inline]
+    pub(super) fn first_with(&self, hash: u32) -> Option<usize> {
+        self.next_with(hash, self.home(hash))
+    }
+
+    #[inline]
+    pub(super) fn place(&self, at: usize) -> Place {
+        match self.slots[at].place {
+            WIDE => {
+                let wide = self.keys[self.key_range(at).end..].first_chunk();
+                unpack_wide(*wide.expect("a wide place follows its key"))
             }
-            at = self.next(at);
+            packed => unpack(packed),
         }
     }
 
     /// Adds a key that is not there.
-    pub(super) fn add(&mut self, key: &[u8], hash: u64, place: Place) {
-        if (self.used + 1) * 4 > self.slots.len() * 3 {
-            self.resize((self.slots.len() * 2).max(SLOTS_MIN));
+    pub(super) fn add(&mut self, key: &[u8], hash: u32, place: Place) {
+        if self.used == keys_max(self.slots.len()) {
+            self.grow();
         }
-        let entry_at = self.append(key, place);
-        self.put(Slot {
-            tag: tag_of(hash),
-            entry_at,
-        });
+        let slot = self.append(key, hash, place);
+        self.put(slot);
     }
 
-    /// Gives the entry of `key` another place.
+    /// Gives the slot of `key` another place. A wide slot stays wide.
     #[inline]
-    pub(super) fn update(&mut self, entry: &Entry, key: &[u8], place: Place) {
-        if encoded_len(place) <= entry.encoded.len() {
-            encode(place, &mut self.entries[entry.encoded.clone()]);
-            return;
+    pub(super) fn update(&mut self, at: usize, key: &[u8], place: Place) {
+        match (self.slots[at].place, pack(place)) {
+            (WIDE, _) => {
+                let start = self.key_range(at).end;
+                self.keys[start..start + WIDE_BYTES].copy_from_slice(&pack_wide(place));
+            }
+            (_, WIDE) => {
+                self.garbage_bytes += self.extent(at).len();
+                self.slots[at] = self.append(key, self.slots[at].hash, place);
+            }
+            (_, packed) => self.slots[at].place = packed,
         }
-        self.garbage_bytes += self.extent(entry).len();
-        self.slots[entry.slot].entry_at = self.append(key, place);
-        self.collect_garbage();
     }
 
     /// Empties a slot, and moves forward the slots that a search would no longer reach.
-    pub(super) fn remove(&mut self, entry: &Entry) {
-        let mask = self.slots.len() - 1;
-        self.garbage_bytes += self.extent(entry).len();
+    pub(super) fn remove(&mut self, at: usize) {
+        let count = self.slots.len();
+        let distance = |from: usize, to: usize| (to + count - from) % count;
+        self.garbage_bytes += self.extent(at).len();
         self.used -= 1;
-        let (mut hole, mut next) = (entry.slot, self.next(entry.slot));
-        while !self.slots[next].is_empty() {
-            let home = self.home(self.slots[next].tag);
+        let (mut hole, mut next) = (at, self.next(at));
+        while self.slots[next].place != EMPTY {
             // It may go no further forward than its home.
-            if (next.wrapping_sub(home) & mask) >= (next.wrapping_sub(hole) & mask) {
+            if distance(self.home(self.slots[next].hash), next) >= distance(hole, next) {
                 self.slots[hole] = self.slots[next];
                 hole = next;
             }
             next = self.next(next);
         }
-        self.slots[hole] = Slot::EMPTY;
-        self.collect_garbage();
+        self.slots[hole] = Slot::default();
+        if self.garbage_bytes >= GARBAGE_BYTES_MIN && self.garbage_bytes * 2 > self.keys.len() {
+            *self = self.filtered(|_| true);
+        }
     }
 
-    /// A new shard with the wanted keys, and no garbage.
-    pub(super) fn filtered(&self, is_wanted: impl Fn(&[u8]) -> bool) -> Self {
-        let wanted: Vec<(u16, Range<usize>)> = self
-            .used_slots()
-            .filter(|at| is_wanted(&self.entries[self.key_range(*at)]))
-            .map(|at| self.entry(at, self.key_range(at).end))
-            .map(|entry| (self.slots[entry.slot].tag, self.extent(&entry)))
-            .collect();
-        let slots = (wanted.len() * 4).div_ceil(3).next_power_of_two();
-        let mut shard = Self {
-            slots: vec![Slot::EMPTY; slots.max(SLOTS_MIN)],
-            entries: Vec::with_capacity(wanted.iter().map(|(_, extent)| extent.len()).sum()),
-            ..Self::default()
-        };
-        for (tag, extent) in wanted {
-            let entry_at = shard.entries.len() as u32;
-            shard.entries.extend_from_slice(&self.entries[extent]);
-            shard.put(Slot { tag, entry_at });
+    /// A new shard with the keys whose hashes are wanted, and no garbage.
+    pub(super) fn filtered(&self, is_wanted: impl Fn(u32) -> bool) -> Self {
+        let wanted = self.used_slots(is_wanted);
+        let mut shard = self.empty_with_room(wanted.len());
+        for at in wanted {
+            let key_at = shard.keys.len() as u32;
+            shard.keys.extend_from_slice(&self.keys[self.extent(at)]);
+            shard.put(Slot {
+                key_at,
+                ..self.slots[at]
+            });
         }
         shard
     }
 
     /// All keys, in the order of their slots.
-    pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Entry)> {
-        self.used_slots().map(|at| {
-            let key = self.key_range(at);
-            (&self.entries[key.clone()], self.entry(at, key.end))
-        })
+    pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Place)> {
+        let used = self.used_slots(|_| true).into_iter();
+        used.map(|at| (&self.keys[self.key_range(at)], self.place(at)))
     }
 
-    /// Loads the first slot that a search for this hash reads. The result means nothing.
+    /// Loads the first slots that a search for this hash reads. The result means nothing.
     #[inline]
-    pub(super) fn touch_slot(&self, hash: u64) -> u32 {
-        self.slots
-            .get(self.home(tag_of(hash)))
-            .map_or(0, |slot| slot.tag.into())
+    pub(super) fn touch_slots(&self, hash: u32) -> u32 {
+        let load = |at: usize| self.slots.get(at).map_or(0, |slot| slot.hash);
+        // The fourth may be in the next cache line.
+        load(self.home(hash)) ^ load(self.home(hash) + 3)
     }
 
-    /// Where the entry with this hash starts, or else the end of the buffer, where a new one goes.
+    /// The buffer from the key with this hash on, or else its last byte, after which a new key goes.
     #[inline]
-    pub(super) fn likely_entry(&self, hash: u64) -> &[u8] {
-        let tag = tag_of(hash);
-        let start = match self.next_with(tag, self.home(tag)) {
-            Some(at) => self.slots[at].entry_at as usize,
-            None => self.entries.len().saturating_sub(1),
+    pub(super) fn likely_key(&self, hash: u32) -> &[u8] {
+        let start = match self.first_with(hash) {
+            Some(at) => self.slots[at].key_at as usize,
+            None => self.keys.len().saturating_sub(1),
         };
-        &self.entries[start..]
+        &self.keys[start..]
     }
 
     /// Bytes of memory, the same in every copy: spare capacity is left out.
     pub(super) fn bytes(&self) -> usize {
-        self.slots.len() * size_of::<Slot>() + self.entries.len()
+        self.slots.len() * size_of::<Slot>() + self.keys.len()
     }
 
     /// Every key is found and there once, and the counts are right.
-    pub(super) fn verify(&self, hash_of: impl Fn(&[u8]) -> u64) {
+    pub(super) fn verify(&self, hash_of: impl Fn(&[u8]) -> u32) {
         let mut bytes = self.garbage_bytes;
-        for (key, entry) in self.iter() {
-            bytes += self.extent(&entry).len();
-            assert_eq!(self.find(key, hash_of(key)), Some(entry), "{key:?}");
+        for at in self.used_slots(|_| true) {
+            bytes += self.extent(at).len();
+            let key = &self.keys[self.key_range(at)];
+            assert_eq!(self.find(key, hash_of(key)), Some(at), "{key:?} is found");
         }
         assert_eq!(self.iter().count(), self.used, "keys of a shard");
-        assert!(self.used * 4 <= self.slots.len() * 3, "a shard is full");
-        assert_eq!(bytes, self.entries.len(), "bytes of a shard's entries");
+        assert!(self.used <= keys_max(self.slots.len()), "a shard is full");
+        assert_eq!(bytes, self.keys.len(), "bytes of a shard's keys");
     }
 
-    /// The slot where the search for a tag begins.
+    /// The slot where the search for a hash begins.
     #[inline]
-    fn home(&self, tag: u16) -> usize {
-        ((u64::from(tag) * self.slots.len() as u64) >> u16::BITS) as usize
+    fn home(&self, hash: u32) -> usize {
+        ((u64::from(hash) * self.slots.len() as u64) >> u32::BITS) as usize
     }
 
     #[inline]
     fn next(&self, at: usize) -> usize {
-        (at + 1) & (self.slots.len() - 1)
+        if at + 1 == self.slots.len() {
+            0
+        } else {
+            at + 1
+        }
     }
 
-    /// The first slot with this tag between `at` and the next empty slot.
+    /// The first slot with this hash between `at` and the next empty slot.
     #[inline]
-    fn next_with(&self, tag: u16, mut at: usize) -> Option<usize> {
-        while self.slots.get(at).filter(|slot| !slot.is_empty())?.tag != tag {
+    fn next_with(&self, hash: u32, mut at: usize) -> Option<usize> {
+        while self.slots.get(at).filter(|slot| slot.place != EMPTY)?.hash != hash {
             at = self.next(at);
         }
         Some(at)
     }
 
-    fn used_slots(&self) -> impl Iterator<Item = usize> {
-        (0..self.slots.len()).filter(|at| !self.slots[*at].is_empty())
-    }
-
-    #[inline]
-    fn number(&self, at: usize) -> (u64, usize) {
-        varint::read(&self.entries, at).expect("an entry is whole")
-    }
-
-    #[inline]
-    fn key_range(&self, slot: usize) -> Range<usize> {
-        let (length, start) = self.number(self.slots[slot].entry_at as usize);
-        start..start + length as usize
-    }
-
-    #[inline]
-    fn entry(&self, slot: usize, key_end: usize) -> Entry {
-        let (segment, at) = self.number(key_end);
-        let (bytes, at) = self.number(at);
-        let (offset, end) = self.number(at);
-        Entry {
-            place: Place {
-                offset,
-                segment: segment as u32,
-                bytes: bytes as u32,
-            },
-            slot,
-            encoded: key_end..end,
+    fn used_slots(&self, is_wanted: impl Fn(u32) -> bool) -> Vec<usize> {
+        let (mut found, mut count) = (vec![0; self.used + 1], 0);
+        // Without a branch, which would be mispredicted for every second slot.
+        for (at, slot) in self.slots.iter().enumerate() {
+            found[count] = at;
+            count += usize::from((slot.place != EMPTY) & is_wanted(slot.hash));
         }
+        found.truncate(count);
+        found
     }
 
-    /// All bytes of an entry.
-    fn extent(&self, entry: &Entry) -> Range<usize> {
-        self.slots[entry.slot].entry_at as usize..entry.encoded.end
+    #[inline]
+    fn key_range(&self, at: usize) -> Range<usize> {
+        let length = varint::read_len(&self.keys, self.slots[at].key_at as usize);
+        let (length, start) = length.expect("a key follows its length");
+        start..start + length
     }
 
-    /// Appends an entry and returns where it starts.
-    fn append(&mut self, key: &[u8], place: Place) -> u32 {
-        let start = self.entries.len();
-        let bytes = varint::len(key.len() as u64) + key.len() + encoded_len(place);
-        if start + bytes > self.entries.capacity() {
-            // Doubling would leave a third of the directory unused.
-            self.entries.reserve_exact(bytes + start / 8);
-            // All shards grow in step, so a freed buffer is too small for any of them until it merges with its neighbours. Slots that
-            // stayed in place would keep such holes apart, which costs glibc's allocator 13 % more memory at ten million keys.
-            self.slots = self.slots.clone();
+    /// All bytes of the buffer that belong to a slot.
+    #[inline]
+    fn extent(&self, at: usize) -> Range<usize> {
+        let slot = self.slots[at];
+        let wide_bytes = if slot.place == WIDE { WIDE_BYTES } else { 0 };
+        slot.key_at as usize..self.key_range(at).end + wide_bytes
+    }
+
+    /// Appends a key to the buffer and returns a slot for it.
+    #[inline]
+    fn append(&mut self, key: &[u8], hash: u32, place: Place) -> Slot {
+        let key_at = u32::try_from(self.keys.len()).expect("a shard has few keys");
+        let slot = Slot {
+            hash,
+            key_at,
+            place: pack(place),
+        };
+        varint::push(key.len() as u64, &mut self.keys);
+        self.keys.extend_from_slice(key);
+        if slot.place == WIDE {
+            self.keys.extend_from_slice(&pack_wide(place));
         }
-        varint::push(key.len() as u64, &mut self.entries);
-        self.entries.extend_from_slice(key);
-        let key_end = self.entries.len();
-        self.entries.resize(start + bytes, 0);
-        encode(place, &mut self.entries[key_end..]);
-        u32::try_from(start).expect("a shard has few keys")
+        slot
     }
 
     /// Fills the first free slot from this one's home.
+    #[inline]
     fn put(&mut self, slot: Slot) {
-        let mut at = self.home(slot.tag);
-        while !self.slots[at].is_empty() {
+        let mut at = self.home(slot.hash);
+        while self.slots[at].place != EMPTY {
             at = self.next(at);
         }
         self.slots[at] = slot;
         self.used += 1;
     }
 
-    fn resize(&mut self, slots: usize) {
-        let old = std::mem::replace(&mut self.slots, vec![Slot::EMPTY; slots]);
-        self.used = 0;
-        for slot in old.into_iter().filter(|slot| !slot.is_empty()) {
-            self.put(slot);
+    fn grow(&mut self) {
+        let mut grown = self.empty_with_room(self.used + 1);
+        grown.keys.extend_from_slice(&self.keys);
+        grown.garbage_bytes = self.garbage_bytes;
+        for at in self.used_slots(|_| true) {
+            grown.put(self.slots[at]);
         }
+        *self = grown;
     }
 
-    fn collect_garbage(&mut self) {
-        if self.garbage_bytes >= GARBAGE_BYTES_MIN && self.garbage_bytes * 4 > self.entries.len() {
-            *self = self.filtered(|_| true);
+    /// An empty shard for at least so many keys as long as this one's. Sizes go 4, 6, 8, 12, 16 …, since doubling leaves too much
+    /// unused. Slots and buffer are allocated together, so that the allocator gets both back together and can reuse the space.
+    fn empty_with_room(&self, keys: usize) -> Self {
+        let mut slots = SLOTS_MIN;
+        while keys_max(slots) < keys {
+            slots += 1 << (slots.ilog2() - 1);
+        }
+        let key_bytes = (self.keys.len() - self.garbage_bytes).div_ceil(self.used.max(1));
+        Self {
+            slots: vec![Slot::default(); slots],
+            keys: Vec::with_capacity(keys_max(slots) * key_bytes),
+            ..Self::default()
         }
     }
 }
 
-/// The part of a hash that a slot keeps. The lower bits choose the shard.
+/// A sixth of the slots stay empty, so that searches end soon.
 #[inline]
-fn tag_of(hash: u64) -> u16 {
-    (hash >> (u64::BITS - u16::BITS)) as u16
+fn keys_max(slots: usize) -> usize {
+    slots * 5 / 6
+}
+
+/// A place as its slot holds it, or [`WIDE`].
+#[inline]
+fn pack(place: Place) -> u64 {
+    assert!(place.bytes > 0, "a record without bytes");
+    let (segment, length) = (u64::from(place.segment), u64::from(place.bytes));
+    if (segment >> SEGMENT_BITS) | (length >> LENGTH_BITS) | (place.offset >> OFFSET_BITS) != 0 {
+        return WIDE;
+    }
+    (segment << (LENGTH_BITS + OFFSET_BITS)) | (length << OFFSET_BITS) | place.offset
 }
 
 #[inline]
-fn encoded_len(place: Place) -> usize {
-    varint::len(place.segment.into())
-        + varint::len(place.bytes.into())
-        + varint::len(place.offset).max(OFFSET_BYTES_MIN)
+fn unpack(packed: u64) -> Place {
+    Place {
+        segment: (packed >> (LENGTH_BITS + OFFSET_BITS)) as u32,
+        bytes: (packed >> OFFSET_BITS) as u32 & ((1 << LENGTH_BITS) - 1),
+        offset: packed & ((1 << OFFSET_BITS) - 1),
+    }
 }
 
-/// Fills `out`, which some place has filled before and which is long enough for this one.
-#[inline]
-fn encode(place: Place, out: &mut [u8]) {
-    let (segment, rest) = out.split_at_mut(varint::len(place.segment.into()));
-    // The offset takes the padding, as far as one number can.
-    let overflow = rest.len().saturating_sub(varint::BYTES_MAX);
-    let (bytes, offset) = rest.split_at_mut(varint::len(place.bytes.into()).max(overflow));
-    varint::fill(place.segment.into(), segment);
-    varint::fill(place.bytes.into(), bytes);
-    varint::fill(place.offset, offset);
+fn pack_wide(place: Place) -> [u8; WIDE_BYTES] {
+    ((u128::from(place.segment) << 96) | (u128::from(place.bytes) << 64) | u128::from(place.offset))
+        .to_ne_bytes()
+}
+
+fn unpack_wide(bytes: [u8; WIDE_BYTES]) -> Place {
+    let wide = u128::from_ne_bytes(bytes);
+    Place {
+        segment: (wide >> 96) as u32,
+        bytes: (wide >> 64) as u32,
+        offset: wide as u64,
+    }
 }

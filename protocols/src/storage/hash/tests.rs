@@ -464,7 +464,7 @@ fn the_log_is_shipped_across_segments_until_a_merge_has_dropped_it() {
 }
 
 #[test]
-fn an_empty_engine_is_small_and_a_key_takes_some_twenty_bytes_besides_itself() {
+fn an_empty_engine_is_small_and_a_key_takes_some_twenty_five_bytes_besides_itself() {
     let mut disk = instant_disk();
     let (engine, _) = HashEngine::open(&mut disk, &EngineOptions::default()).unwrap();
     assert!(size_of::<HashEngine>() as u64 + engine.stats().memory_bytes < 4096);
@@ -480,7 +480,7 @@ fn an_empty_engine_is_small_and_a_key_takes_some_twenty_bytes_besides_itself() {
     directory.verify();
     let per_key = directory.memory_bytes() / 100_000;
     assert!(
-        (30..40).contains(&per_key),
+        (35..45).contains(&per_key),
         "{per_key} bytes for a key of 16"
     );
 }
@@ -507,6 +507,7 @@ fn removed_keys_leave_the_others_to_be_found_and_their_bytes_come_back() {
     for i in 0..5_000 {
         let kept = (i % 50 == 0).then(|| place(i));
         assert_eq!(directory.get(&key(i)), kept);
+        assert_eq!(directory.get_likely(&key(i)), kept);
         assert_eq!(copy.get(&key(i)), Some(place(i)));
     }
     assert!(directory.memory_bytes() * 4 < full, "{full} before");
@@ -517,10 +518,10 @@ fn removed_keys_leave_the_others_to_be_found_and_their_bytes_come_back() {
 #[test]
 fn keys_of_one_hash_are_told_apart() {
     let key = |i: u32| Bytes::from(format!("{i:08}"));
-    // Slots keep the upper bits of a hash, and among so many keys some share them.
+    // Of so many hashes of 32 bits some are alike.
     let mut by_hash = BTreeMap::new();
     let mut alike = (0..400_000).filter_map(|i| {
-        let hash = xxhash_rust::xxh3::xxh3_64(&key(i)) >> 32;
+        let hash = xxhash_rust::xxh3::xxh3_64(&key(i)) as u32;
         by_hash.insert(hash, i).map(|before| (key(before), key(i)))
     });
     let (one, other) = alike.next().expect("two keys with the same hash");
@@ -624,8 +625,15 @@ proptest! {
     fn the_directory_does_what_a_map_does(
         steps in proptest::collection::vec((0..60_u32, any::<bool>(), 0..9_u32), 0..400)
     ) {
-        // Places of every encoded length, so that entries grow, shrink and move.
-        let place = |i: u32| Place { offset: u64::MAX >> (i * 7), segment: u32::MAX >> (i * 4).min(31), bytes: u32::MAX >> (i % 5 * 7) };
+        // The largest place that fits a slot, and places that are one too large in each field.
+        let place = |i: u32| match i {
+            0..4 => Place {
+                offset: (1 << 28) - u64::from(i != 1),
+                segment: (1 << 20) - u32::from(i != 2),
+                bytes: (1 << 16) - u32::from(i != 3),
+            },
+            _ => Place { offset: u64::from(i), segment: i, bytes: i + 1 },
+        };
         let mut directory = Directory::default();
         let mut model = BTreeMap::new();
         let mut fork = None;

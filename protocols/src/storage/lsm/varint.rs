@@ -1,25 +1,5 @@
 //! Numbers in seven bits a byte, the lowest first: small ones, which most are, take one byte.
 
-/// The most bytes that a number takes.
-pub(crate) const BYTES_MAX: usize = 10;
-
-/// How many bytes `number` takes.
-#[inline]
-pub(crate) fn len(number: u64) -> usize {
-    (number | 1).ilog2() as usize / 7 + 1
-}
-
-/// Writes `number` padded to the length of `out`, which is between [`len`] and [`BYTES_MAX`].
-#[inline]
-pub(crate) fn fill(mut number: u64, out: &mut [u8]) {
-    let (last, others) = out.split_last_mut().expect("a number takes a byte");
-    for byte in others {
-        *byte = number as u8 | 0x80;
-        number >>= 7;
-    }
-    *last = number as u8;
-}
-
 /// Pushes `number` to `out`.
 #[inline]
 pub(crate) fn push(mut number: u64, out: &mut Vec<u8>) {
@@ -76,12 +56,6 @@ mod tests {
                 push(number, &mut out);
                 assert_eq!(read(&out, 1), Some((number, out.len())));
                 assert_eq!(read(&out[..out.len() - 1], 1), None, "cut short");
-                assert_eq!(len(number), out.len() - 1);
-                for padded in len(number)..=BYTES_MAX {
-                    let mut out = vec![0; padded];
-                    fill(number, &mut out);
-                    assert_eq!(read(&out, 0), Some((number, padded)));
-                }
             }
         }
         assert_eq!(read(&[0xff; 9], 0), None);
