@@ -8,6 +8,9 @@ use super::text::{line, pad, paragraph_within, shorten, width};
 /// Text starts below its label if fewer columns than this are left beside the label.
 const BESIDE_LABEL_MIN: usize = 20;
 
+/// The indentation of text that starts below its label.
+const INDENT: &str = "    ";
+
 /// Spaces between the columns of a table.
 const GAP: usize = 2;
 
@@ -107,7 +110,12 @@ impl Page {
 
     /// Wrapped text that hangs beside its label, or below it if the label leaves too little room.
     pub(super) fn paragraph(&mut self, label: &str, text: &str) {
-        let needed = width(text).clamp(1, BESIDE_LABEL_MIN);
+        // A word is cut only if it would not fit below the label either.
+        let needed = text
+            .split_whitespace()
+            .map(width)
+            .filter(|word| word + INDENT.len() <= self.columns)
+            .fold(width(text).clamp(1, BESIDE_LABEL_MIN), usize::max);
         if width(label) + needed <= self.columns {
             paragraph_within(&mut self.text, self.columns, label, text);
             return;
@@ -118,7 +126,7 @@ impl Page {
             self.paragraph("", label);
         }
         if !text.is_empty() {
-            self.paragraph("    ", text);
+            self.paragraph(INDENT, text);
         }
     }
 

@@ -2,9 +2,8 @@
 
 use super::page::Page;
 use super::text::{self, plural};
-use super::{Report, VerdictReport, leaders, sections};
+use super::{Report, VerdictReport, leaders, replay_command, sections};
 use crate::bounds::{self, Measured};
-use crate::sweep::replay_command;
 
 /// A nemesis injects dozens of faults; the detailed report lists them all.
 const FAULTS_SHOWN: usize = 6;

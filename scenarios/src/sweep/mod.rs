@@ -43,6 +43,7 @@ mod tally;
 mod tests;
 mod text;
 
+pub use crate::report::replay_command;
 pub use line::{
     FailoverMeasure, Header, LagMeasure, LatencyMeasure, Line, Measures, Outcome, SCHEMA,
 };
@@ -52,6 +53,4 @@ pub use run::{Opener, Ran, Repeat, run};
 pub use seeds::{Seeds, Shard, Until};
 pub use statistics::{Rate, rate};
 pub(crate) use statistics::{Z, wilson};
-pub use tally::{
-    ExpectationRow, Shortest, SpreadRow, Summary, Tally, Totals, VerdictRow, replay_command,
-};
+pub use tally::{ExpectationRow, Shortest, SpreadRow, Summary, Tally, Totals, VerdictRow};

@@ -386,13 +386,3 @@ impl Summary {
         text::render(self)
     }
 }
-
-/// The command that shows a seed of a scenario, ready to paste into a shell.
-pub fn replay_command(scenario: &str, seed: u64) -> String {
-    let is_plain = |c: char| c.is_alphanumeric() || "/._-+=:@%,".contains(c);
-    let scenario = match !scenario.is_empty() && scenario.chars().all(is_plain) {
-        true => scenario.to_owned(),
-        false => format!("'{}'", scenario.replace('\'', "'\\''")),
-    };
-    format!("seedbed explore {scenario} --seed {seed}")
-}
