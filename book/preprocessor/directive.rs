@@ -579,7 +579,7 @@ mod tests {
             ),
             (
                 "{{#draw ddia/5-3 around=crash}}",
-                "`crash` is nothing to draw around: it is anomaly or fault, and a number from 1 after a colon for a later one",
+                "`crash` is nothing to draw around: expected anomaly or fault, optionally with a number from 1, such as anomaly:2",
             ),
             (
                 "{{#show ddia/5-3 seed=1}}",

@@ -202,7 +202,7 @@ impl Decoder {
             Beginning::Refused(encoding) => Err(DecodeError {
                 line: 1,
                 column: 1,
-                message: "this is no UTF-8 text; it looks like",
+                message: "this is not UTF-8 text; it looks like",
                 encoding,
             }),
         }
@@ -380,7 +380,7 @@ mod tests {
             (b"\xFF\xFE\0\0{\0\0\0", "iconv -f UTF-32LE"),
             (b"\0\0\0{", "iconv -f UTF-32BE"),
         ] {
-            let told = in_pieces(bytes).expect_err("no UTF-8").to_string();
+            let told = in_pieces(bytes).expect_err("not UTF-8").to_string();
             assert!(
                 told.starts_with("f:1:1: error") && told.contains(name),
                 "{told}"

@@ -504,7 +504,7 @@ fn the_culprit_of_each_catalog_anomaly_is_named_and_its_story_ends_with_the_reas
             verdict.summary
         );
         let last = verdict.story.last().expect("a story");
-        assert!(last.ends_with("falls."), "{name}: {last}");
+        assert!(last.ends_with("is violated."), "{name}: {last}");
         assert!(!verdict.witness.is_empty(), "{name} names operations");
     }
 }

@@ -215,6 +215,6 @@ fn two_seeds_are_not_one_run_and_the_check_says_where_they_part() {
     let difference = determinism::check(run(1), run(2)).expect_err("two seeds");
     let told = difference.to_string();
     assert!(difference.same_events > 0, "{told}");
-    assert!(told.contains("Then they part:"), "{told}");
+    assert!(told.contains("Then the runs diverge:"), "{told}");
     assert!(told.contains("because of"), "{told}");
 }

@@ -500,7 +500,7 @@ fn whoever_has_had_enough_gets_the_smallest_so_far() {
         shrink("t", &scenario, Seed(seed), Some("convergence"), &lab)
     };
     let whole = ended_after(u64::MAX).expect("it falls");
-    assert!(whole.is_least && !whole.to_toml().contains("not yet the least"));
+    assert!(whole.is_least && !whole.to_toml().contains("may not be minimal"));
     let mut sizes = Vec::new();
     for runs in [20, 40, 80] {
         let Ok(part) = ended_after(runs) else {
@@ -508,7 +508,7 @@ fn whoever_has_had_enough_gets_the_smallest_so_far() {
         };
         assert!(!part.is_least);
         let text = part.to_toml();
-        assert!(text.contains("not yet the least"), "{text}");
+        assert!(text.contains("may not be minimal"), "{text}");
         assert!(
             falls(&runs::parse(&text), seed, planted, "convergence"),
             "{text}"

@@ -141,7 +141,7 @@ fn replay(watched: &Watched) -> String {
             false => scenario.clone(),
         };
     let mut text =
-        format!("This should show it again:\n\n    seedbed {command} {scenario} --seed {seed}\n\n");
+        format!("This should reproduce it:\n\n    seedbed {command} {scenario} --seed {seed}\n\n");
     if !watched.keys.is_empty() {
         let keys: Vec<String> = watched.keys.iter().map(Key::to_string).collect();
         text += &format!("then these keys: {}\n\n", keys.join(" "));

@@ -480,7 +480,7 @@ fn viewed(model: &mut Model, view: View, digest: u64) {
         notice(model, Tone::Plain, format!("The run is over: {why}."));
     }
     if let Some(anomaly) = fell {
-        let text = format!("{} fell: {}", anomaly.guarantee, anomaly.summary);
+        let text = format!("{} violated: {}", anomaly.guarantee, anomaly.summary);
         notice(model, Tone::Bad, text);
     }
 }

@@ -96,7 +96,7 @@ impl fmt::Display for Rung {
 fn settled_by(standing: &Standing) -> Option<String> {
     let by = standing.by?;
     Some(match &standing.finding {
-        Finding::Violated { .. } => format!("{} falls, which it implies", by.weaker),
+        Finding::Violated { .. } => format!("it implies {}, which is violated", by.weaker),
         _ => format!("{} holds, which implies it", by.stronger),
     })
 }

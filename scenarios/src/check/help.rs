@@ -61,7 +61,7 @@ impl MixedTypes {
             _ => format!("the truth {value}"),
         };
         format!(
-            "line {} has {} where {} was written: to a judge these are two values; write both alike",
+            "line {} has {} where {} was written: the checker treats these as different values; write both the same way",
             line_of_end(case, self.reader),
             name(&self.read),
             name(&self.written),
@@ -172,8 +172,8 @@ fn unknown_beginning(case: &Case<'_>) -> Option<String> {
         _ => operation.returned(),
     };
     Some(format!(
-        "line {} found {} in {}, and nobody had put it there: if keys held something before the history began, say what with \
-         `--initial`, or `--initial any` if nobody knows",
+        "line {} found {} in {}, which was never written: if keys had values before the history began, give them with \
+         `--initial`, or use `--initial any` if they are unknown",
         line_of_end(case, operation.id),
         quote_or_nothing(value),
         object(operation),

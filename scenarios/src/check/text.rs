@@ -63,7 +63,7 @@ fn in_words(rung: &Rung) -> String {
             let since = reason.map_or_else(String::new, |reason| format!(", since {reason}"));
             format!("falls{at}{since}")
         }
-        Verdict::Undecided => format!("undecided: {}", reason.unwrap_or("nobody knows why")),
+        Verdict::Undecided => format!("undecided: {}", reason.unwrap_or("no reason was given")),
     }
 }
 
@@ -81,7 +81,7 @@ fn ladder(text: &mut String, rungs: &[Rung]) {
         .iter()
         .find(|rung| rung.verdict == Verdict::Violated && rung.reason.is_none());
     if let Some(rung) = told {
-        let _ = writeln!(text, "\nHow {} falls:", rung.guarantee);
+        let _ = writeln!(text, "\nHow {} is violated:", rung.guarantee);
         tell(text, rung);
     }
     let implications = implications(rungs);
@@ -104,10 +104,6 @@ fn tell(text: &mut String, rung: &Rung) {
     }
     if !rung.witness.is_empty() {
         let lines: Vec<String> = rung.witness.iter().map(u64::to_string).collect();
-        let _ = writeln!(
-            text,
-            "\n  The proof stands on the lines {}.",
-            lines.join(", ")
-        );
+        let _ = writeln!(text, "\n  The evidence is on lines {}.", lines.join(", "));
     }
 }

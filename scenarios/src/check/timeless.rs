@@ -50,7 +50,7 @@ pub(super) fn ask(judge: Judge, question: &Question<'_>) -> Result<Standing, Uns
 fn tell_versions_alone(proof: &mut Witness, most: u64) {
     let many = if most == 1 { "" } else { "s" };
     let why = format!(
-        "Before the read began, more than {most} newer version{many} had taken effect: bounded-staleness falls."
+        "Before the read began, more than {most} newer version{many} had taken effect: bounded-staleness is violated."
     );
     if let Some(last) = proof.story.last_mut() {
         last.clone_from(&why);
@@ -70,7 +70,7 @@ fn undecided(judge: Judge, terms: Terms) -> Standing {
         false => "the",
     };
     let reason = format!(
-        "{bound} history has no times, so nobody knows how long anything took; without them it is judged by {} alone",
+        "{bound} history has no timestamps, so durations are unknown; without them it is judged by {} alone",
         others.join(" and ")
     );
     Standing {

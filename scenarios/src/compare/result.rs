@@ -200,7 +200,7 @@ impl Comparison {
         let mut warnings = Vec::new();
         if self.seeds.count() < SEEDS_FEW {
             warnings.push(format!(
-                "{} are few: intervals are rough, and what is rare does not show",
+                "only {}: intervals are rough, and rare events may not show",
                 match self.seeds.count() {
                     1 => "one seed".to_owned(),
                     count => format!("{count} seeds"),
@@ -213,8 +213,8 @@ impl Comparison {
             if let Some((seed, why)) = broken.next() {
                 let letter = design.letter;
                 warnings.push(match design.broke_off {
-                    1 => format!("{letter} broke off at seed {seed}: {why}"),
-                    count => format!("{letter} broke off at {count} seeds, first at {seed}: {why}"),
+                    1 => format!("{letter} aborted at seed {seed}: {why}"),
+                    count => format!("{letter} aborted at {count} seeds, first at {seed}: {why}"),
                 });
             }
         }
@@ -223,8 +223,8 @@ impl Comparison {
             let of_runs = runs.iter().filter(|it| it.never_begun > 0).count();
             if never_begun > 0 {
                 warnings.push(format!(
-                    "{}: {} operations never began, in {of_runs} of {} runs: they still waited for a free client in the end. \
-                     They count as unserved, and latencies leave them out",
+                    "{}: {} operations never began, in {of_runs} of {} runs: they were still waiting for a free client \
+                     at the end. They count as unserved, and latencies leave them out",
                     design.letter,
                     grouped(never_begun),
                     runs.len()

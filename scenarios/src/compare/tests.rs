@@ -158,7 +158,7 @@ fn who_serves_more_is_better_and_what_nobody_did_is_absent() {
 fn few_seeds_prove_nothing_and_say_so() {
     let comparison = compared(&["acknowledgement=asynchronous,majority"], "1..6");
     assert_eq!(finding(&comparison, "write latency, p50", 1), Finding::Open);
-    assert!(comparison.warnings[0].starts_with("5 seeds are few"));
+    assert!(comparison.warnings[0].starts_with("only 5 seeds"));
     assert!(comparison.to_text().contains("no difference is proven"));
 }
 

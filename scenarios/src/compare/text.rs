@@ -66,13 +66,13 @@ fn head(out: &mut String, comparison: &Comparison) {
     }
     line(out, "");
     let runs = match seeds.count() {
-        1 => "The number of one run".to_owned(),
+        1 => "The value from one run".to_owned(),
         count => format!("The mean over {} runs", grouped(count)),
     };
     let words = format!(
-        "{runs}, and below it how much more that is than A at the same seeds, with 95 % confidence. \
-         \"better\" and \"worse\" stand where all of that interval makes a difference: more than a thousandth of A's number, \
-         and in times more than 1 µs for an operation, or 1 ms for an outage, a lag or a start."
+        "{runs}, and below it the difference from A at the same seeds, with 95 % confidence. A result is marked \
+         \"better\" or \"worse\" if the whole interval exceeds a thousandth of A's value and, for times, 1 µs for an \
+         operation or 1 ms for an outage, a lag or a start."
     );
     say(out, "", &words);
 }

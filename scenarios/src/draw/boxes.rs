@@ -151,7 +151,7 @@ impl Row {
         }
         let note = match self.parts.len().saturating_sub(PARTS_MAX) {
             0 => self.note.clone(),
-            more => format!("{}; {more} more have no room here", self.note),
+            more => format!("{}; {more} more not shown", self.note),
         };
         let at = Point {
             x: left,
@@ -194,7 +194,7 @@ mod tests {
         // The first is that of the legend.
         assert!((wide[1] * 3.0 - wide[2]).abs() < 4.0, "{:?}", &wide[..3]);
         assert_eq!(wide.len(), 1 + 2 + PARTS_MAX);
-        assert!(svg.contains("50 more have no room here"));
+        assert!(svg.contains("50 more not shown"));
         assert!(svg.contains("a &lt;store&gt;. two rows. one: 2 parts. two: 300 parts."));
     }
 }

@@ -116,7 +116,7 @@ fn left_out(scene: &Scene, kept: &Kept<'_>, labels: usize) -> Vec<String> {
     }
     if !missing.is_empty() {
         lines.push(format!(
-            "Left out for want of room: {}. A shorter window shows more.",
+            "Omitted for lack of space: {}. A shorter window shows more.",
             missing.join(", ")
         ));
     }
@@ -182,7 +182,7 @@ impl Pen<'_> {
                 scene.others.iter().map(|(_, name)| name.as_str()).collect();
             let names: Vec<&str> = names.into_iter().collect();
             let text = format!(
-                "{} in this window ({}), where the small red triangles are.",
+                "{} in this window ({}), marked by small red triangles.",
                 match scene.others.len() {
                     1 => "One more violation".to_owned(),
                     more => format!("{more} more violations"),
@@ -340,12 +340,12 @@ fn signs(scene: &Scene, kept: &Kept<'_>) -> Vec<(Sign, &'static str)> {
         (
             has_part(Part::Witness),
             Sign::Arrow("witness", "witness-head"),
-            "from its question to its answer",
+            "from request to response",
         ),
         (
             has_part(Part::SetOff),
             Sign::Arrow("set-off", "set-off-head"),
-            "what else it set off",
+            "its other effects",
         ),
         (
             has_part(Part::Other),
@@ -355,7 +355,7 @@ fn signs(scene: &Scene, kept: &Kept<'_>) -> Vec<(Sign, &'static str)> {
         (
             has_part(Part::Background),
             Sign::Arrow("background", "background-head"),
-            "message of no operation",
+            "background message",
         ),
         (
             kept.messages.iter().any(|m| goes_on(&m)),
@@ -372,7 +372,7 @@ fn signs(scene: &Scene, kept: &Kept<'_>) -> Vec<(Sign, &'static str)> {
             Sign::Cross,
             "lost",
         ),
-        (!scene.work.is_empty(), Sign::Work, "the node is at work"),
+        (!scene.work.is_empty(), Sign::Work, "the node is busy"),
         (
             !scene.notes.is_empty(),
             Sign::Note,
@@ -382,7 +382,7 @@ fn signs(scene: &Scene, kept: &Kept<'_>) -> Vec<(Sign, &'static str)> {
         (
             scene.reigns.iter().any(|it| it.deposed_at.is_some()),
             Sign::Line("reign deposed"),
-            "leads though another has deposed it",
+            "deposed but still leading",
         ),
         (!scene.down.is_empty(), Sign::Down, "the node is down"),
         (!scene.faults.is_empty(), Sign::Fault, "fault"),

@@ -180,7 +180,7 @@ impl Drawing<'_> {
                 reign.epoch, reign.from, reign.to
             );
             if let Some(at) = reign.deposed_at {
-                words.push_str(&format!("; another has deposed it at {at}"));
+                words.push_str(&format!("; deposed at {at}"));
             }
             self.canvas.group(&words, |canvas| {
                 canvas.line("reign", from, deposed);
@@ -210,7 +210,7 @@ impl Drawing<'_> {
             label(epoch, "halo small strong", from);
             if reign.deposed_at.is_some() && to.x > deposed.x {
                 label(
-                    "deposed, leads on".to_owned(),
+                    "deposed leader".to_owned(),
                     "halo small strong red",
                     deposed,
                 );

@@ -49,7 +49,7 @@ pub(super) fn draw(view: &View) -> Picture {
     Picture::new(&title, description(view), y, canvas)
 }
 
-const NOTHING: &str = "There is nothing that only this protocol has to look at.";
+const NOTHING: &str = "This protocol has no view of its own.";
 
 /// What a person hears who can't see the picture.
 fn description(view: &View) -> String {

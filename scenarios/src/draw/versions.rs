@@ -101,7 +101,7 @@ pub fn picture(history: &History, key: &str, title: &str) -> Option<Picture> {
     let box_width = (column - ARROWS).clamp(30.0, 220.0);
     let mut canvas = Canvas::default();
     let words = format!(
-        "Each value of {key}, with arrows to those that replaced it; green: what nobody has replaced"
+        "Each value of {key}, with arrows to those that replaced it; green: never replaced"
     );
     heading(&mut canvas, title, &words);
     let mut bottoms = vec![TOP; count];
@@ -149,7 +149,7 @@ pub fn picture(history: &History, key: &str, title: &str) -> Option<Picture> {
     let bottom = bottoms.into_iter().fold(TOP, f64::max);
     let siblings: Vec<&str> = heads.iter().map(|it| graph.label(*it)).collect();
     let description = format!(
-        "{} versions of {key}; nobody has replaced: {}",
+        "{} versions of {key}; never replaced: {}",
         all.len(),
         siblings.join("; ")
     );

@@ -42,7 +42,8 @@ impl FromStr for Around {
     /// Reads `anomaly`, `anomaly:2`, `fault` or `fault:2`.
     fn from_str(text: &str) -> Result<Self, Self::Err> {
         let wrong = || {
-            "it is anomaly or fault, and a number from 1 after a colon for a later one".to_owned()
+            "expected anomaly or fault, optionally with a number from 1, such as anomaly:2"
+                .to_owned()
         };
         let (what, number) = text.split_once(':').unwrap_or((text, "1"));
         match (what, number.parse()) {
@@ -58,7 +59,7 @@ impl FromStr for Around {
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DrawError {
     /// The window ends before it begins, or is empty.
-    #[error("the window ends at {to}, which is not after its begin at {from}")]
+    #[error("the window ends at {to}, which is not after its start at {from}")]
     Reversed {
         /// It would begin here.
         from: Instant,

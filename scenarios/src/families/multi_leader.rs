@@ -219,7 +219,7 @@ impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
     fn read_pair(&self, value: &Value<'_>) -> Option<(NodeId, NodeId)> {
         let items = value.items("two leaders", 2)?;
         let [one, other] = &items[..] else {
-            value.wrong("is no pair", |problem| problem.expected("the names of two leaders"));
+            value.wrong("is not a pair", |problem| problem.expected("the names of two leaders"));
             return None;
         };
         let (a, b) = (self.read(one), self.read(other));
@@ -287,7 +287,7 @@ fn read_handler(value: &Value<'_>) -> Option<Handler> {
     match Handler::parse(text) {
         Ok(handler) => Some(handler),
         Err(error) => {
-            value.wrong(&format!("is no expression: {error}"), |problem| {
+            value.wrong(&format!("is not an expression: {error}"), |problem| {
                 problem.expected("one such as \"max(values)\" or \"join(values, ', ')\"")
             });
             None

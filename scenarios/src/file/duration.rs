@@ -84,12 +84,12 @@ fn unit_nanos(number: &str, unit: &str) -> Result<u64, NotADuration> {
         .find(|(name, _)| *name == lower);
     Err(NotADuration {
         suggestion: meant.map(|(_, unit)| format!("{number}{unit}")),
-        ..NotADuration::because("is no number with a unit")
+        ..NotADuration::because("is not a number with a unit")
     })
 }
 
 fn scaled(number: &str, unit_nanos: u64) -> Result<u64, NotADuration> {
-    let malformed = || NotADuration::because("is no number with a unit");
+    let malformed = || NotADuration::because("is not a number with a unit");
     let number = number.replace('_', "");
     let (whole, fraction) = number.split_once('.').unwrap_or((&number, "0"));
     if whole.is_empty() || fraction.is_empty() || fraction.contains('.') {
@@ -148,16 +148,16 @@ mod tests {
     #[test]
     fn what_is_no_duration_says_why() {
         let cases = [
-            ("", "is no number with a unit", None),
-            ("ms", "is no number with a unit", None),
-            ("soon", "is no number with a unit", None),
+            ("", "is not a number with a unit", None),
+            ("ms", "is not a number with a unit", None),
+            ("soon", "is not a number with a unit", None),
             ("5", "has no unit", Some("5ms")),
-            ("5 min", "is no number with a unit", Some("5m")),
-            ("5MS", "is no number with a unit", Some("5ms")),
-            ("1.2.3s", "is no number with a unit", None),
-            (".5s", "is no number with a unit", None),
-            ("5.s", "is no number with a unit", None),
-            ("--5s", "is no number with a unit", None),
+            ("5 min", "is not a number with a unit", Some("5m")),
+            ("5MS", "is not a number with a unit", Some("5ms")),
+            ("1.2.3s", "is not a number with a unit", None),
+            (".5s", "is not a number with a unit", None),
+            ("5.s", "is not a number with a unit", None),
+            ("--5s", "is not a number with a unit", None),
             ("0.5ns", "is finer than a nanosecond", None),
             ("0.0000000001s", "is finer than a nanosecond", None),
             ("43200.1m", "is longer than 30 days", None),

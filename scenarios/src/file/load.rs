@@ -178,7 +178,7 @@ pub(super) fn read_end(value: &Value<'_>, start: Span, duration: Span) -> Option
             |problem| problem.expected(format!("more than {start}")),
         );
     } else if end > duration {
-        let message = format!("is {end}, when the scenario is over already");
+        let message = format!("is {end}, after the scenario has ended");
         value.wrong(&message, |problem| {
             problem.expected(format!("at most the scenario's duration, {duration}"))
         });
@@ -280,9 +280,10 @@ fn read_keys(value: &Value<'_>) -> Option<Keys> {
 fn read_exponent(value: &Value<'_>, count: u32) -> Option<f64> {
     let exponent = value.number()?;
     if let Err(error) = Zipf::new(u64::from(count), exponent) {
-        value.wrong(&format!("makes no Zipf distribution: {error}"), |problem| {
-            problem.expected(format!("a number from 0 to {}", Zipf::EXPONENT_MAX))
-        });
+        value.wrong(
+            &format!("is not a valid Zipf distribution: {error}"),
+            |problem| problem.expected(format!("a number from 0 to {}", Zipf::EXPONENT_MAX)),
+        );
     }
     Some(exponent)
 }

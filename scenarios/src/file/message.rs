@@ -40,7 +40,7 @@ pub(super) fn read_messages(
         {
             table.report(
                 |problem| problem.expected("each message once"),
-                "what becomes of this message is said already",
+                "the fate of this message is already set",
             );
         }
         table.finish();

@@ -415,7 +415,8 @@ fn checked(
 }
 
 fn refuse(value: &Value<'_>, error: &DistributionError) {
-    value.wrong(&format!("makes no distribution: {error}"), |problem| {
-        problem
-    });
+    value.wrong(
+        &format!("is not a valid distribution: {error}"),
+        |problem| problem,
+    );
 }

@@ -400,7 +400,7 @@ pub(super) fn refuse_data_types(value: &Value<'_>, protocol: Option<&Protocol>) 
 pub(crate) fn read_moment(value: &Value<'_>, duration: Span) -> Option<Span> {
     let moment = value.duration()?;
     if moment >= duration {
-        let message = format!("is {moment}, when the scenario is over already");
+        let message = format!("is {moment}, after the scenario has ended");
         value.wrong(&message, |problem| {
             problem.expected(format!("less than the scenario's duration, {duration}"))
         });

@@ -87,7 +87,7 @@ fn read_until(value: &Value<'_>, at: Span, duration: Span) -> Option<Span> {
             |problem| problem.expected("a later time"),
         );
     } else if until > duration {
-        let message = format!("is {until}, when the scenario is over already");
+        let message = format!("is {until}, after the scenario has ended");
         value.wrong(&message, |problem| {
             problem
                 .expected(format!("at most the scenario's duration, {duration}"))

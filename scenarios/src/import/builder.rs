@@ -273,7 +273,7 @@ impl Builder {
             format!("the index {index} comes after the index {before}"),
         )
         .expected("indices that grow from event to event")
-        .help("a line stands twice, or lines have changed places")
+        .help("a line is duplicated, or lines are out of order")
         .about_order())
     }
 
@@ -428,8 +428,7 @@ impl Builder {
             && event.value.is_some()
             && event.value != function.argument()
         {
-            let message =
-                format!("the value is another than on line {since}, where the operation began");
+            let message = format!("the value differs from line {since}, where the operation began");
             let argument = function
                 .argument()
                 .map_or_else(|| "null".to_owned(), |value| value.to_string());
@@ -528,7 +527,7 @@ impl Builder {
         );
         Wrong::new(Part::Process, message)
             .expected("the end of that one first: a process has one operation open at a time")
-            .help("a line may stand twice, or be lost; a client with several threads has several processes")
+            .help("a line may be duplicated or missing; a client with several threads has several processes")
             .about_order()
     }
 }
@@ -556,6 +555,6 @@ fn without_invocation(number: i64) -> Wrong {
         format!("process {number} ends an operation, and has none open"),
     )
     .expected("its `invoke` first")
-    .help("a line may be lost, or stand twice")
+    .help("a line may be missing or duplicated")
     .about_order()
 }

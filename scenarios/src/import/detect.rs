@@ -177,7 +177,7 @@ fn stranger(seen: &[u8]) -> Box<Mistake> {
     let line = before.filter(|&&byte| byte == b'\n').count() + 1;
     let text = String::from_utf8_lossy(first.unwrap_or_default());
     let at = text.len() - text.trim_start().len();
-    let problem = Problem::new(at..at + 1, "this is no history").expected(
+    let problem = Problem::new(at..at + 1, "this is not a history").expected(
         "JSON Lines with `{\"process\":…}`, Jepsen's `{:process …}` or Porcupine's `{\"client\":…}`",
     );
     let origin = Origin {

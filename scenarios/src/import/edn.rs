@@ -163,7 +163,7 @@ impl<'a> Parser<'a> {
                 match self.token() {
                     "NaN" | "Inf" | "-Inf" => Data::Number,
                     _ => {
-                        let problem = Problem::new(start..self.at, "this is no EDN");
+                        let problem = Problem::new(start..self.at, "this is not EDN");
                         return Err(problem.expected("`##NaN`, `##Inf` or `##-Inf`"));
                     }
                 }
@@ -178,11 +178,11 @@ impl<'a> Parser<'a> {
                 if token.is_empty() {
                     let wide = self.text[start..].chars().next().map_or(1, char::len_utf8);
                     return Err(
-                        Problem::new(start..start + wide, "this is no EDN").expected("a value")
+                        Problem::new(start..start + wide, "this is not EDN").expected("a value")
                     );
                 }
                 atom(token).ok_or_else(|| {
-                    Problem::new(start..self.at, "this is no EDN").expected("a value")
+                    Problem::new(start..self.at, "this is not EDN").expected("a value")
                 })?
             }
         };
@@ -287,7 +287,7 @@ impl<'a> Parser<'a> {
                 .filter(|_| is_hexadecimal)
         };
         let Some(first) = unit(at) else {
-            let problem = Problem::new(at..at + 2, "this escape is no character");
+            let problem = Problem::new(at..at + 2, "this escape is not a character");
             return Err(problem.expected("four hexadecimal digits, as in `\\u0041`"));
         };
         let is_high = (0xD800..0xDC00).contains(&first);
@@ -312,7 +312,7 @@ impl<'a> Parser<'a> {
         u8::from_str_radix(&self.text[digits..end], 8)
             .map(|code| (char::from(code), end))
             .map_err(|_| {
-                Problem::new(start..end, "this escape is no character")
+                Problem::new(start..end, "this escape is not a character")
                     .expected("octal digits from 0 to 377")
             })
     }

@@ -116,7 +116,7 @@ impl<'de> Deserialize<'de> for Contents {
                     let kind = json.kind();
                     let value = json.into_value();
                     let value = value.ok_or_else(|| {
-                        A::Error::custom(format!("{kind} is no value: {VALUES} was expected"))
+                        A::Error::custom(format!("{kind} is not a value: {VALUES} was expected"))
                     })?;
                     if contents.insert(Arc::from(&*key), value).is_some() {
                         return Err(A::Error::custom(format!(

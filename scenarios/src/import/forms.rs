@@ -246,11 +246,11 @@ impl Forms {
         };
         let (message, expected) = match self.list {
             List::Closed => (
-                format!("{shown} stands after the end of the list"),
+                format!("{shown} comes after the end of the list"),
                 "the file's end",
             ),
             _ => (
-                format!("{shown} stands where an operation is to begin"),
+                format!("{shown} appears where an operation should begin"),
                 "`{`",
             ),
         };

@@ -69,7 +69,7 @@ impl Reader {
         }
         let operation = edn::parse(text).map_err(wrong)?;
         let Data::Map(pairs) = &operation.data else {
-            let problem = Problem::new(operation.span, "this is no operation");
+            let problem = Problem::new(operation.span, "this is not an operation");
             return Err(wrong(problem.expected("a map")));
         };
         let spans = Spans {
@@ -269,7 +269,7 @@ fn row(text: &str) -> Result<(Vec<Node<'_>>, Option<Node<'_>>), Problem> {
     if !is_row {
         let start = text.len() - text.trim_start().len();
         return Err(
-            Problem::new(start..text.trim_end().len(), "this is no operation")
+            Problem::new(start..text.trim_end().len(), "this is not an operation")
                 .expected("`{:process …}`, or a row such as `0 :invoke :read nil`"),
         );
     }
@@ -328,7 +328,7 @@ fn of_value(node: Option<&Node<'_>>) -> Result<Option<Value>, Wrong> {
         Some(value) => Ok(Some(value)),
         None => {
             let message = format!(
-                "{} is no value, or holds something that is none",
+                "{} is not a value, or contains something that is not",
                 node.data.kind()
             );
             Err(Wrong::new(Part::Value, message).expected(VALUES))

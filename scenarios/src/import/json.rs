@@ -62,7 +62,7 @@ impl<'a> Json<'a> {
 
 /// What values are, for messages.
 pub(super) const VALUES: &str =
-    "a text, a whole number of 64 bits, a truth, null or a list of these";
+    "a text, a whole number of 64 bits, a boolean, null or a list of these";
 
 /// Reads a value as the command line has it, in JSON: `0`, `"a"`, `[1,2]`; `null` is `None`: absent.
 ///
@@ -70,12 +70,12 @@ pub(super) const VALUES: &str =
 /// When it is no JSON, or JSON that is no value, in words.
 pub fn read_value(text: &str) -> Result<Option<Value>, String> {
     let json: Json<'_> = serde_json::from_str(text)
-        .map_err(|error| format!("this is not JSON: {error}; a text stands in quotes: '\"a\"'"))?;
+        .map_err(|error| format!("this is not JSON: {error}; a string needs quotes: '\"a\"'"))?;
     let kind = json.kind();
     match json.into_value() {
         Some(Value::Null) => Ok(None),
         Some(value) => Ok(Some(value)),
-        None => Err(format!("{kind} is no value: {VALUES} was expected")),
+        None => Err(format!("{kind} is not a value: {VALUES} was expected")),
     }
 }
 

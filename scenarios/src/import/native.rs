@@ -330,7 +330,7 @@ fn value_of(field: Option<Json<'_>>) -> Result<Option<Value>, Wrong> {
     match json.into_value() {
         Some(Value::Null) => Ok(None),
         Some(value) => Ok(Some(value)),
-        None => Err(Wrong::new(Part::Value, format!("{kind} is no value")).expected(VALUES)),
+        None => Err(Wrong::new(Part::Value, format!("{kind} is not a value")).expected(VALUES)),
     }
 }
 
@@ -387,7 +387,7 @@ fn line_problem(error: &serde_json::Error, text: &str) -> Problem {
     let problem = syntax_problem(error, text);
     if error.is_data() && !text.trim_start().starts_with('{') {
         let whole = text.len() - text.trim_start().len()..text.trim_end().len();
-        return Problem::new(whole, "this line is no event")
+        return Problem::new(whole, "this line is not an event")
             .expected("an object: `{\"process\":…}`");
     }
     problem

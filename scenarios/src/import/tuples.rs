@@ -127,7 +127,7 @@ impl Tuples {
     fn split(&self, event: &mut Event<'_>, since: usize) -> Result<(), Wrong> {
         if event.key.is_some() {
             let message =
-                format!("the event has a `key`, and on line {since} the key stands in the value");
+                format!("the event has a `key`, and on line {since} the key is inside the value");
             return Err(Wrong::new(Part::Key, message).expected("the key in one place"));
         }
         let value = event.value.take();

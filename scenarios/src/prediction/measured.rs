@@ -127,7 +127,7 @@ fn span(line: &Line<'_>, millis: f64) -> Result<Span, Problem> {
     let most = Distribution::MAX;
     if !(0.0..=most.as_millis_f64()).contains(&millis) {
         let expected = format!("a latency from 0 to {most}");
-        return Err(line.wrong("is no latency").expected(expected));
+        return Err(line.wrong("is not a latency").expected(expected));
     }
     Ok(Span::from_nanos((millis * NANOS_PER_MILLI).round() as u64))
 }
@@ -142,7 +142,7 @@ fn percentiles<'a>(rows: impl Iterator<Item = Line<'a>>) -> Result<Latency, Prob
         let mut number = || numbers.next().and_then(|it| it.parse::<f64>().ok());
         let (Some(millis), Some(share)) = (number(), number()) else {
             return Err(row
-                .wrong("is no row of percentiles")
+                .wrong("is not a row of percentiles")
                 .expected("a value in milliseconds, and the share of values up to it"));
         };
         let value = span(&row, millis)?;

@@ -28,7 +28,7 @@ impl Report {
         self.latencies(&mut out);
         let (samples, seed) = (grouped(self.inputs.samples), self.inputs.seed);
         let mut basis =
-            format!("Predicted from {samples} drawn writes and as many reads, with seed {seed}.");
+            format!("Predicted from {samples} sampled writes and as many reads, with seed {seed}.");
         if let Some(it) = self.measured.first() {
             let writes = grouped(it.count);
             basis += &format!(
@@ -97,7 +97,7 @@ impl Report {
         if sites.counts().len() > 1 {
             let counts: Vec<String> = sites.counts().iter().map(usize::to_string).collect();
             let text = format!(
-                "{} replicas; a message takes {} longer to another site. Clients are in all of them alike.",
+                "{} replicas; a message takes {} longer to another site. Clients are spread evenly over the sites.",
                 counts.join(" + "),
                 sites.between()
             );

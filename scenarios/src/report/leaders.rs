@@ -294,7 +294,7 @@ fn outage(failover: &FailoverReport) -> String {
         (Some(from), Some(to), Some(took)) if took > 0.0 => {
             format!("{}: {} to {}; {how}", length(took), clock(from), clock(to))
         }
-        (Some(_), ..) => format!("none, the old leader went on; {how}"),
+        (Some(_), ..) => format!("none, the old leader kept serving; {how}"),
         _ => format!("not over: the new leader never acknowledged anything; {how}"),
     }
 }

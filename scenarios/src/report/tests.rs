@@ -375,3 +375,119 @@ fn columns_stay_apart_however_long_the_times_are() {
     assert_eq!(cells[1..3], ["12,345,678,901", "15745.023 ms"]);
     assert_eq!(cells[4], "123456789.012 ms");
 }
+
+/// The sample report with a second checker that cites the same operations as the first.
+fn report_with_two_violations() -> Report {
+    let mut report = Report::new(facts());
+    let mut second = report.verdicts[0].clone();
+    second.check = "pram".to_owned();
+    report.verdicts.push(second);
+    report
+}
+
+#[test]
+fn the_short_report_leads_with_what_happened() {
+    insta::assert_snapshot!(report_with_two_violations().to_short_text(60));
+}
+
+#[test]
+fn one_anomaly_has_one_story_and_two_have_two() {
+    let stories = |text: String| text.matches("user 1234 writes 55555").count();
+    let mut report = report_with_two_violations();
+    assert_eq!(stories(report.to_short_text(100)), 1);
+    assert_eq!(stories(report.to_text()), 2);
+
+    // The same read reveals both violations, though the checkers cite different writes.
+    report.verdicts[0].witness[0].invoked_event += 100;
+    assert_eq!(stories(report.to_short_text(100)), 1);
+
+    // A lost write is one anomaly, whether a read misses it or the final state does.
+    let mut report = report_with_two_violations();
+    report.verdicts[0].witness.pop();
+    report.verdicts[0].at_ms = Some(2_000.0);
+    assert_eq!(stories(report.to_short_text(100)), 1);
+
+    // Two reads that miss the same write are two anomalies.
+    let mut report = report_with_two_violations();
+    report.verdicts[0].witness[1].invoked_event += 100;
+    assert_eq!(stories(report.to_short_text(100)), 2);
+
+    for verdict in &mut report.verdicts {
+        verdict.witness.clear();
+    }
+    assert_eq!(stories(report.to_short_text(100)), 2);
+}
+
+#[test]
+fn the_short_report_shows_a_table_only_for_a_reason() {
+    let tables = |report: &Report| {
+        let text = report.to_short_text(100);
+        ["Latency of", "Follower lag", "Storage, since"].map(|title| text.contains(title))
+    };
+    let mut report = Report::new(facts());
+    assert_eq!(tables(&report), [false, true, true]);
+    report.expectations[2].expect = "latency-p99 of writes is at most 5 ms".to_owned();
+    report.verdicts.remove(0);
+    assert_eq!(tables(&report), [true, false, false]);
+}
+
+#[test]
+fn every_width_is_respected_and_no_word_is_lost() {
+    let words = |text: &str| -> BTreeSet<String> {
+        text.split_whitespace()
+            .filter(|word| word.chars().any(char::is_alphanumeric))
+            .map(str::to_owned)
+            .collect()
+    };
+    let report = Report::new(facts());
+    let replay = "replay        seedbed explore ddia/5-3 --seed 42";
+    for render in [Report::to_short_text, Report::to_detailed_text] {
+        let unwrapped = words(&render(&report, usize::MAX));
+        for width in 0..=120 {
+            let text = render(&report, width);
+            for line in text.lines().filter(|line| *line != replay) {
+                assert!(line.chars().count() <= width.max(WIDTH_MIN), "{text}");
+            }
+            assert_eq!(words(&text), unwrapped, "at {width} columns");
+        }
+    }
+    assert!(report.to_short_text(WIDTH_MIN).contains(replay));
+}
+
+#[test]
+fn a_part_is_found_even_if_its_title_is_wrapped() {
+    let report = Report::new(facts());
+    let title = "Latency of acknowledged operations, from when they were meant to begin";
+    let part = report.part_text(title, 50).expect("the part");
+    assert!(
+        part.starts_with("Latency of") && part.ends_with("0.800 ms\n"),
+        "{part}"
+    );
+    assert!(report.to_detailed_text(50).contains(&part));
+    assert!(report.part_text("What happened", 50).is_some());
+    assert_eq!(report.part_text("Latency", 50), None);
+}
+
+#[test]
+fn the_short_report_says_how_much_of_a_long_list_it_omits() {
+    let mut report = Report::new(facts());
+    report.faults = vec![report.faults[0].clone(); 10];
+    report.sections.push(SectionView {
+        title: "Versions".to_owned(),
+        ..SectionView::default()
+    });
+    report.sections[0].facts = vec![
+        crate::view::FactView {
+            label: "cart".into(),
+            text: "milk".into(),
+            rank: 0,
+            is_under_way: false,
+        };
+        100
+    ];
+    let short = report.to_short_text(100);
+    assert!(short.contains("… and 4 more\n"), "{short}");
+    assert!(short.contains("… and 87 more lines\n"), "{short}");
+    assert_eq!(short.matches("milk").count(), 13);
+    assert_eq!(report.to_text().matches("milk").count(), 100);
+}

@@ -93,7 +93,7 @@ fn nemeses(out: &mut Page, report: &Report) {
             count => format!("{count} faults"),
         };
         let kinds = nemesis.kinds.join(", ");
-        let text = format!("{faults}, about {} a minute: {kinds}", nemesis.per_minute);
+        let text = format!("{faults}, about {} per minute: {kinds}", nemesis.per_minute);
         out.paragraph(&format!("{name}  "), &text);
     }
 }
@@ -244,7 +244,7 @@ pub(super) fn measures(out: &mut Page, report: &Report) {
         0 => "none".to_owned(),
         1 => format!("one, {}", Span::from_nanos(availability.unavailable_ns)),
         n => format!(
-            "{}, together {}, the longest {}",
+            "{}, {} in total, the longest {}",
             grouped(n),
             Span::from_nanos(availability.unavailable_ns),
             Span::from_nanos(availability.longest_outage_ns)
@@ -270,9 +270,9 @@ pub(super) fn measures(out: &mut Page, report: &Report) {
     let mut told = vec![("stale", stale), ("outages", outages), ("lost", lost)];
     if let Some(apart) = &report.apart {
         let text = match apart.times {
-            0 => "replicas always held the same".to_owned(),
+            0 => "replicas always agreed".to_owned(),
             times => format!(
-                "replicas did not hold the same {}, together {}, the longest {}",
+                "replicas differed {}, {} in total, the longest {}",
                 plural(times, "time"),
                 millis(apart.total_ms),
                 millis(apart.longest_ms)

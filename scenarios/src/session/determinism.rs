@@ -104,7 +104,7 @@ impl fmt::Display for Difference {
         }
         writeln!(
             f,
-            "The first {} events are the same. Then they part:",
+            "The first {} events are the same. Then the runs diverge:",
             self.same_events
         )?;
         let [one, other] = &self.branches;

@@ -209,11 +209,11 @@ impl Driver {
             ),
             (
                 self.too_late,
-                "operations never began: they still waited for a free client when the run was over; latencies leave them out",
+                "operations never began: they were still waiting for a free client when the run ended; latencies leave them out",
             ),
             (
                 steps,
-                "scripted steps never began: the run was over before their time came",
+                "scripted steps never began: the run ended before they were due",
             ),
         ];
         let told = told.into_iter().filter(|(count, _)| *count > 0);

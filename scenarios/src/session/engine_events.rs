@@ -82,15 +82,15 @@ fn words(before: Option<&Milestones>, after: &Milestones) -> Vec<String> {
     }
     match grown(|it| it.moves) {
         0 => {}
-        1 => words.push("a table went a level down".to_owned()),
-        moved => words.push(format!("{moved} tables went a level down")),
+        1 => words.push("a table moved down a level".to_owned()),
+        moved => words.push(format!("{moved} tables moved down a level")),
     }
     segment_words(before, after, &mut words);
     if grown(|it| it.checkpoints) > 0 {
-        words.push("checkpoint: the redo log begins anew".to_owned());
+        words.push("checkpoint: the redo log restarts".to_owned());
     }
     if grown(|it| it.commits) > 0 {
-        words.push(format!("commit: meta page {} holds", after.commits));
+        words.push(format!("commit: meta page {} is live", after.commits));
     }
     if after.height > before.height {
         words.push(format!("root split: {} levels now", after.height));
@@ -104,7 +104,7 @@ fn words(before: Option<&Milestones>, after: &Milestones) -> Vec<String> {
 }
 
 fn segment_words(before: &Milestones, after: &Milestones, words: &mut Vec<String>) {
-    let frozen = || "segment full, another one begun".to_owned();
+    let frozen = || "segment full, new one started".to_owned();
     if after.segments > before.segments {
         words.push(frozen());
     } else if after.segments < before.segments {

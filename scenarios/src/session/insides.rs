@@ -47,7 +47,7 @@ fn start(start: &StartStatus) -> FactView {
     FactView {
         label: "started".to_owned(),
         text: format!(
-            "in {}: read {records} records ({read}), applied {} entries of the replicated log again{torn}",
+            "in {}: read {records} records ({read}), replayed {} entries of the replicated log{torn}",
             start.took, start.replayed
         ),
         is_under_way: false,

@@ -30,10 +30,10 @@ fn absent_members(plan: &Plan) -> Option<String> {
     let counts = match absent[..] {
         [] => return None,
         [one] => {
-            format!("{one} counts for majorities while it is not there, like a node that is down")
+            format!("{one} counts towards majorities while absent, like a node that is down")
         }
         _ => format!(
-            "{} count for majorities while they are not there, like nodes that are down",
+            "{} count towards majorities while absent, like nodes that are down",
             absent.join(" and ")
         ),
     };

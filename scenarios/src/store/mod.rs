@@ -71,12 +71,14 @@ pub enum StoreError {
     NoEngine,
     /// The directory has the files of a store, and not the one that says so.
     #[error(
-        "this directory has the files of a store of the engine {0}, and its file STORE is missing or damaged; `--salvage` makes it anew"
+        "this directory has the files of a store of the engine {0}, but its file STORE is missing or damaged; \
+         `--salvage` recreates it"
     )]
     Unmarked(EngineKind),
     /// The store's files are gone, or its making was cut short.
     #[error(
-        "this store has no file of its engine {0}: they are lost, or its making was cut short; `put` and `load` with --engine begin anew"
+        "this store has no file of its engine {0}: they are lost, or its creation was interrupted; `put` and `load` with \
+         --engine start over"
     )]
     NoFiles(EngineKind),
     /// A file that the store had when it was closed is not there.
@@ -98,7 +100,7 @@ pub enum StoreError {
         expected: &'static str,
     },
     /// The store is another engine's.
-    #[error("this store is of the engine {found}, not {asked}")]
+    #[error("this store uses the engine {found}, not {asked}")]
     OtherEngine {
         /// Whose it is.
         found: EngineKind,

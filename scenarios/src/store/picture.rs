@@ -72,7 +72,7 @@ fn row(row: &RowView) -> Row {
 fn tree_legend() -> Vec<(Kind, &'static str)> {
     vec![
         (Kind::Live, "page"),
-        (Kind::Mark, "not yet in the file like this"),
+        (Kind::Mark, "changed since last written"),
         (Kind::Dead, "free"),
     ]
 }
@@ -91,7 +91,7 @@ fn tree_rows(tree: &TreeView) -> Vec<Row> {
         name: level.name.clone(),
         note: match level.before + level.after {
             0 => level.note.clone(),
-            more => format!("{}; {more} more have no room here", level.note),
+            more => format!("{}; {more} more not shown", level.note),
         },
         parts: level.pages.iter().map(part).collect(),
     };

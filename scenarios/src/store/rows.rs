@@ -195,7 +195,7 @@ pub fn cells(key: &[u8], value: &[u8], table: Table, spelling: Spelling) -> Resu
     let cell = |bytes, what| {
         let text = spell(bytes, spelling).ok_or_else(|| {
             let shown = key.escape_ascii();
-            format!("the {what} of the row \"{shown}\" is no text; --hex prints bytes as digits")
+            format!("the {what} of the row \"{shown}\" is not text; --hex prints bytes as digits")
         })?;
         Ok::<_, String>(match table {
             Table::Csv if text.contains([',', '"', '\n', '\r']) => {
@@ -256,7 +256,9 @@ fn row(key: &str, value: &str, spelling: Spelling) -> Result<KeyValue, (bool, St
     let bytes = |text, what: &str, max: usize| {
         let bytes = unspell(text, spelling)?;
         match bytes.len() {
-            len if len > max => Err(format!("the {what} has {len} bytes, and the most is {max}")),
+            len if len > max => Err(format!(
+                "the {what} has {len} bytes, and the limit is {max}"
+            )),
             _ => Ok(Bytes::from(bytes)),
         }
     };

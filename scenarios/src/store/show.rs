@@ -25,7 +25,7 @@ impl Store<'_> {
     /// What opening it found, if that is worth a word.
     pub fn told_at_opening(&self) -> Option<String> {
         let torn = self.recovery.torn_bytes;
-        (torn > 0).then(|| format!("a write that was cut short was cut off: {torn} bytes"))
+        (torn > 0).then(|| format!("a torn write was truncated: {torn} bytes"))
     }
 
     /// How it fares, in lines for people.
@@ -198,7 +198,7 @@ fn lsm_text(shape: &LsmShape) -> String {
     }
     let _ = writeln!(
         text,
-        "filters were asked {} times, said no {}, misled {}; cache {} of {} bytes, {} hits, {} blocks read",
+        "filters: {} checks, {} negatives, {} false positives; cache {} of {} bytes, {} hits, {} blocks read",
         shape.filter_asked,
         shape.filter_denied,
         shape.filter_misled,

@@ -77,7 +77,7 @@ fn every_engine_keeps_a_store_that_knows_whose_it_is() {
             let refused = refusal(&mut disk, &making(other)).to_string();
             assert_eq!(
                 refused,
-                format!("this store is of the engine {engine}, not {other}")
+                format!("this store uses the engine {engine}, not {other}")
             );
         }
     }
@@ -258,7 +258,7 @@ fn a_bad_line_of_csv_is_told_with_its_place_and_what_was_expected() {
     }
     let long = format!("key,value\n{},\n", "k".repeat(70_000));
     let long = mistake(&long, Form::Csv, Spelling::Text);
-    assert_eq!(long, "2:1: the key has 70000 bytes, and the most is 65536");
+    assert_eq!(long, "2:1: the key has 70000 bytes, and the limit is 65536");
 }
 
 #[test]

@@ -107,7 +107,7 @@ fn foreign(header: &Header, first: &Header, first_name: &str) -> Option<String> 
     if header.scenario_hash != first.scenario_hash {
         let (this, that) = (&header.scenario, &first.scenario);
         return Some(match this == that {
-            true => format!("this is a sweep of another text of {this} than {first_name}"),
+            true => format!("this sweep used a different version of {this} than {first_name}"),
             false => format!("this is a sweep of {this}, and {first_name} is one of {that}"),
         });
     }
@@ -139,7 +139,7 @@ pub fn missing(reader: &super::Reader) -> Option<String> {
             Until::All => "",
         };
         format!(
-            "the file ends here, and seeds {}..{}{until} are still to come: go on with it by --resume",
+            "the file ends here, and seeds {}..{}{until} are still to come: continue it with --resume",
             reader.next_seed(),
             own.to
         )

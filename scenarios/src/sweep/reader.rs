@@ -48,13 +48,13 @@ impl Reader {
                 false => format!("its seeds are {}", self.header.own_seeds()),
             };
             return Err(format!(
-                "seed {} does not belong into this file: {why}",
+                "seed {} does not belong in this file: {why}",
                 line.seed
             ));
         }
         if line.seed != self.next_seed {
             return Err(format!(
-                "seed {} stands where seed {} belongs",
+                "found seed {} where seed {} belongs",
                 line.seed, self.next_seed
             ));
         }

@@ -47,7 +47,7 @@ impl FromStr for Seeds {
     fn from_str(text: &str) -> Result<Self, String> {
         let wrong = || {
             format!(
-                "seeds are written A..B, such as 1..1001, for the whole numbers from A up to but without B, at most {}",
+                "seeds are written A..B, such as 1..1001, for the whole numbers from A up to but excluding B, at most {}",
                 u64::MAX
             )
         };
@@ -62,7 +62,7 @@ impl FromStr for Seeds {
         };
         if seeds.from >= seeds.to {
             return Err(format!(
-                "there is no seed in {seeds}: the end does not belong to it, so that 1..2 is seed 1 alone"
+                "there is no seed in {seeds}: the end is excluded, so 1..2 is just seed 1"
             ));
         }
         Ok(seeds)

@@ -203,14 +203,8 @@ fn a_reader_wants_every_seed_once_and_in_order() {
     let mut reader = reader(header("1..11", Until::All, "2/2"), 2, 0);
     assert_eq!((reader.next_seed(), reader.is_complete()), (8, false));
     for (line, why) in [
-        (
-            ran(9, false).line.to_json(),
-            "seed 9 stands where seed 8 belongs",
-        ),
-        (
-            ran(7, false).line.to_json(),
-            "seed 7 stands where seed 8 belongs",
-        ),
+        (ran(9, false).line.to_json(), "seed 9 where seed 8 belongs"),
+        (ran(7, false).line.to_json(), "seed 7 where seed 8 belongs"),
         ("{\"seed\":8".to_owned(), "not a line of a sweep"),
         (String::new(), "not a line of a sweep"),
     ] {
@@ -301,7 +295,7 @@ fn what_does_not_go_together_is_refused_by_file_and_reason() {
         ),
         (
             vec![shard("1/2"), edited],
-            "1.jsonl:1: this is a sweep of another text of ddia/5-3 than 0.jsonl",
+            "1.jsonl:1: this sweep used a different version of ddia/5-3 than 0.jsonl",
         ),
         (
             vec![shard("1/2"), old],
@@ -491,6 +485,6 @@ fn a_seed_that_gives_two_runs_fails_and_says_where_they_part() {
         ran.difference
             .expect("they differ")
             .to_string()
-            .contains("Then they part")
+            .contains("Then the runs diverge")
     );
 }

@@ -288,7 +288,7 @@ fn a_busy_window_is_thinned_by_rule_and_says_so() {
     let session = finished("lag/crash-catch-up", 1);
     let whole = drawn(session.as_ref(), Frame::Telling);
     assert!(whole.contains("operation are drawn, and all that were lost."));
-    assert!(whole.contains("Left out for want of room:"));
+    assert!(whole.contains("Omitted for lack of space:"));
     let busy = finished("lag/generated-load", 1);
     let text = drawn(
         busy.as_ref(),
@@ -356,7 +356,7 @@ fn windows_that_make_no_sense_are_refused() {
     };
     assert_eq!(
         refused(between(30, 20)),
-        "the window ends at 20.000 ms, which is not after its begin at 30.000 ms"
+        "the window ends at 20.000 ms, which is not after its start at 30.000 ms"
     );
     assert!(refused(between(20, 20)).contains("not after"));
     assert!(

@@ -20,15 +20,15 @@ use crate::layout::{SMALLEST, Size};
 
 const EXAMPLES: &str = "Examples:
   seedbed                        choose a scenario and watch it
-  seedbed list                   the scenarios in the catalog
-  seedbed run ddia/5-3           run one and report
-  seedbed explore ddia/5-3       watch it, step by step, and break things by key
+  seedbed list                   list the scenarios in the catalog
+  seedbed run ddia/5-3           run one and print a report
+  seedbed explore ddia/5-3       watch it step by step and inject faults
   seedbed sweep ddia/5-3 --seeds 1..1001
-                                 run it at a thousand seeds, and count
+                                 run it with a thousand seeds and count the outcomes
   seedbed compare failover/lost-writes --set acknowledgement=asynchronous,majority
-                                 hold designs against each other
+                                 compare designs
   seedbed show ddia/5-3 > my.toml && seedbed run my.toml
-                                 change it and run your own";
+                                 copy it, edit it and run your version";
 
 const RUN_EXAMPLES: &str = "Examples:
   seedbed run ddia/5-3
@@ -69,9 +69,9 @@ const CHECK_EXAMPLES: &str = "Examples:
     name = "seedbed",
     version,
     about = "Plant a seed, grow the same failure every time.",
-    long_about = "Seedbed runs whole replicated databases in a simulated world that grows from one seed, \
-                  shows what clients saw, and says which guarantees fell and why.\n\n\
-                  Without a command it opens the catalog of scenarios.",
+    long_about = "Seedbed runs replicated databases in a deterministic simulation, shows what clients saw, and explains \
+                  which guarantees were violated and why. The same seed always gives the same run.\n\nWithout a command, \
+                  it opens the catalog of scenarios.",
     after_help = EXAMPLES,
     after_long_help = format!("{EXAMPLES}\n\n{}", exit::TABLE),
 )]
@@ -89,7 +89,7 @@ pub enum Command {
   seedbed list
   seedbed list --format json")]
     List {
-        /// For people or for programs
+        /// The output format
         #[arg(long, value_enum, default_value_t)]
         format: Format,
     },
@@ -109,7 +109,7 @@ pub enum Command {
         /// Which scenario
         #[command(flatten)]
         which: Which,
-        /// Change a setting in it; may be given again
+        /// Change a setting; can be repeated
         #[arg(long = "set", value_name = "SETTING=VALUE")]
         settings: Vec<Setting>,
     },
@@ -125,7 +125,7 @@ pub enum Command {
         /// Which seed
         #[command(flatten)]
         seed: Seed,
-        /// For people or for programs
+        /// The output format
         #[arg(long, value_enum, default_value_t)]
         format: Format,
         /// How to lay out the text report
@@ -134,7 +134,7 @@ pub enum Command {
         /// Write every event of the run to this file
         #[arg(long, value_name = "FILE")]
         trace: Option<PathBuf>,
-        /// How to write the trace
+        /// The format of the trace
         #[arg(long, value_enum, default_value_t, requires = "trace")]
         trace_format: TraceFormat,
         /// Write what clients saw to this file, for `seedbed check`
@@ -143,11 +143,11 @@ pub enum Command {
         /// Replace these files if they exist
         #[arg(long)]
         force: bool,
-        /// Run it twice, compare the runs event by event, and show the first that differs
+        /// Run twice, compare the runs event by event, and show the first difference
         #[arg(long)]
         check_determinism: bool,
     },
-    /// Run a scenario at many seeds, and say how often what happens
+    /// Run a scenario with many seeds and count the outcomes
     #[command(
         after_help = SWEEP_EXAMPLES,
         after_long_help = format!("{SWEEP_EXAMPLES}\n\n{}", exit::TABLE)
@@ -156,22 +156,22 @@ pub enum Command {
         /// Which scenario
         #[command(flatten)]
         which: Which,
-        /// The seeds from A up to but without B
+        /// The range of seeds, including A and excluding B
         #[arg(long, value_name = "A..B")]
         seeds: Seeds,
-        /// How many runs at once; as many as there are processors unless given
+        /// The number of parallel runs (default: one per processor)
         #[arg(long, value_name = "N")]
         jobs: Option<NonZeroUsize>,
-        /// End at the lowest seed that fails, or go through them all
+        /// When to stop
         #[arg(long, value_enum, default_value_t)]
         until: Enough,
-        /// Only the i-th of n parts of the seeds; `seedbed merge` puts them together
+        /// Run only shard i of n; `seedbed merge` combines the shards
         #[arg(long, value_name = "i/n")]
         shard: Option<Shard>,
         /// Write a line of JSON for each seed to this file
         #[arg(long, value_name = "FILE.jsonl")]
         out: Option<PathBuf>,
-        /// Go on with the file if the same sweep was interrupted, or begin it
+        /// Continue an interrupted sweep from its file, or start one if there is no file
         #[arg(long, requires = "out")]
         resume: bool,
         /// Replace the file if it exists
@@ -180,11 +180,11 @@ pub enum Command {
         /// Run every seed twice, and compare the runs event by event
         #[arg(long)]
         check_determinism: bool,
-        /// For people or for programs
+        /// The output format
         #[arg(long, value_enum, default_value_t)]
         format: Format,
     },
-    /// Run a scenario under several settings at the same seeds, and say which is better at what
+    /// Compare settings by running a scenario with the same seeds under each
     #[command(
         after_help = compare::EXAMPLES,
         after_long_help = format!("{}\n\n{}", compare::EXAMPLES, exit::TABLE)
@@ -197,7 +197,7 @@ pub enum Command {
         #[command(flatten)]
         options: compare::Options,
     },
-    /// Put the files of a sweep's shards together, and say what is in them
+    /// Combine the shard files of a sweep and summarize them
     #[command(
         after_help = MERGE_EXAMPLES,
         after_long_help = format!("{MERGE_EXAMPLES}\n\n{}", exit::TABLE)
@@ -212,16 +212,16 @@ pub enum Command {
         /// Replace the file if it exists
         #[arg(long, requires = "out")]
         force: bool,
-        /// For people or for programs
+        /// The output format
         #[arg(long, value_enum, default_value_t)]
         format: Format,
     },
-    /// Watch a scenario in the terminal: play, step back and forth, break things by key
+    /// Watch a scenario in the terminal: play it, step back and forth, and inject faults
     #[command(after_help = "Examples:
   seedbed explore ddia/5-3
   seedbed explore my.toml --seed 7
 
-Press ? in it for all keys.")]
+Press ? in the lab to list all keys.")]
     Explore {
         /// Which scenario
         #[command(flatten)]
@@ -230,7 +230,7 @@ Press ? in it for all keys.")]
         #[command(flatten)]
         seed: Seed,
     },
-    /// Find the shortest story in which the same check falls, and say why
+    /// Reduce a run to a minimal scenario that violates the same check, and explain why
     #[command(
         after_help = SHRINK_EXAMPLES,
         after_long_help = format!("{SHRINK_EXAMPLES}\n\n{}", exit::TABLE)
@@ -257,29 +257,29 @@ Press ? in it for all keys.")]
         /// Which seed
         #[command(flatten)]
         seed: Seed,
-        /// The virtual time to show, such as 120ms or 1.5s; the end of the run unless given
+        /// The virtual time to show, such as 120ms or 1.5s (default: the end of the run)
         #[arg(long, value_name = "TIME", value_parser = parse_span)]
         at: Option<Span>,
-        /// The screen's columns and lines
+        /// The screen size in columns and lines
         #[arg(long, value_name = "WIDTHxHEIGHT", default_value = "120x40", value_parser = parse_size)]
         size: Size,
-        /// Characters to press before drawing, as in the terminal
+        /// Keys to press before drawing
         #[arg(long, value_name = "KEYS", default_value = "")]
         keys: String,
-        /// The file to write; standard output unless given
+        /// The file to write (default: standard output)
         #[arg(long, value_name = "FILE.svg")]
         out: Option<PathBuf>,
         /// Replace the file if it exists
         #[arg(long)]
         force: bool,
     },
-    /// Draw who told whom what, and when, as a space-time diagram
+    /// Draw a run's operations and messages as a space-time diagram
     #[command(after_help = "Examples:
   seedbed draw ddia/5-3 --out stale-read.svg
   seedbed draw ddia/5-4 --around anomaly:2 --theme dark --out second.png
   seedbed draw lag/crash-catch-up --from 1190ms --to 1230ms > catch-up.svg
 
-Unless told otherwise it draws the first anomaly and what led to it, or the whole run where there is none.")]
+By default it draws the first anomaly and what led to it, or the whole run if there is none.")]
     Draw {
         /// Which scenario
         #[command(flatten)]
@@ -291,7 +291,7 @@ Unless told otherwise it draws the first anomaly and what led to it, or the whol
         #[command(flatten)]
         options: DrawOptions,
     },
-    /// Judge a history of your own system: does it keep a guarantee, and which answer was wrong
+    /// Check a history from your own system against a guarantee, and explain any violation
     #[command(
         after_help = CHECK_EXAMPLES,
         after_long_help = format!("{CHECK_EXAMPLES}\n\n{}\n\n{}", guarantees(), exit::TABLE)
@@ -301,7 +301,7 @@ Unless told otherwise it draws the first anomaly and what led to it, or the whol
         #[command(flatten)]
         options: Box<CheckOptions>,
     },
-    /// Predict how many reads are stale when operations wait for some of the replicas only
+    /// Predict how many reads are stale with partial quorums
     #[command(
         after_help = predict::EXAMPLES,
         after_long_help = format!("{}\n\n{}", predict::EXAMPLES, exit::TABLE)
@@ -311,7 +311,7 @@ Unless told otherwise it draws the first anomaly and what led to it, or the whol
         #[command(flatten)]
         options: Box<predict::Options>,
     },
-    /// Keep keys and values in a directory, with a storage engine by itself
+    /// Use a storage engine as a key-value store in a real directory
     #[command(
         after_help = store::EXAMPLES,
         after_long_help = format!("{}\n\n{}", store::EXAMPLES, exit::TABLE)
@@ -328,7 +328,7 @@ Unless told otherwise it draws the first anomaly and what led to it, or the whol
     #[command(after_help = "Examples:
   seedbed schema > seedbed.schema.json
 
-An editor that knows it completes the fields of a scenario and marks mistakes. Many find it by the file's first line:
+Editors use the schema to complete fields and flag mistakes. Many find it through the file's first line:
   #:schema ./seedbed.schema.json")]
     Schema,
     /// Print completions for a shell
@@ -359,37 +359,37 @@ pub struct CheckOptions {
     /// The history: JSON Lines, Jepsen's history.edn or history.txt, or Porcupine's JSON; - for standard input
     #[arg(value_name = "FILE")]
     pub file: PathBuf,
-    /// What kind of object the keys name; by what clients do unless given
+    /// The kind of object that each key holds (default: inferred from the operations)
     #[arg(long, value_name = "MODEL", value_parser = model_parser())]
     pub model: Option<Model>,
-    /// What each key holds at first, as JSON, such as 0 or '"a"'; null: it is absent; any: nobody knows
+    /// The initial value of each key as JSON, such as 0 or '"a"'; null means absent, and any means unknown
     #[arg(long, value_name = "JSON", default_value = "null", allow_hyphen_values = true, value_parser = parse_initial)]
     pub initial: Initial,
-    /// What a read says that returned null; unless given, any in Jepsen's histories, and initial in others
+    /// How to interpret a read that returned null (default: any for Jepsen histories, otherwise initial)
     #[arg(long, value_enum)]
     pub null_read: Option<NullRead>,
-    /// Which order of events to believe
+    /// Which order of events to trust
     #[arg(long, value_name = "ORDER", value_parser = order_parser(), default_value = "real-time")]
     pub order: Order,
-    /// The guarantee, or ladder for all of them; unless given, linearizable, or sequential in session order
+    /// The guarantee to check, or ladder for all (default: linearizable, or sequential with --order session)
     #[arg(long, value_name = "GUARANTEE")]
     pub guarantee: Option<String>,
-    /// How far it may be missed: versions=2, time=50ms, outage=1s … (as in a scenario's expectations); may be given again
+    /// A limit for the guarantee, such as versions=2, time=50ms or outage=1s, as in a scenario's expectations; can be repeated
     #[arg(long = "term", value_name = "NAME=VALUE", requires = "guarantee", value_parser = parse_term)]
     pub terms: Vec<(String, String)>,
-    /// What the replicas held in the end, as JSON, for guarantees that speak of it
+    /// The final contents of the replicas as JSON, for guarantees that need them
     #[arg(long = "final", value_name = "FILE.json")]
     pub finals: Option<PathBuf>,
-    /// How the history is written; found out unless given
+    /// The format of the history (default: detected from its contents)
     #[arg(long, value_enum)]
     pub input_format: Option<InputFormat>,
-    /// For people or for programs
+    /// The output format
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
-    /// How many states a search may look at before it is undecided
+    /// The number of states to search before giving up as undecided
     #[arg(long, value_name = "N")]
     pub budget_states: Option<u64>,
-    /// Draw the history to this file, around what proves a violation
+    /// Draw the history to this file, centred on the violation if there is one
     #[arg(long, value_name = "FILE.svg")]
     pub svg: Option<PathBuf>,
     /// Replace the picture if it exists
@@ -416,9 +416,9 @@ pub enum Initial {
 /// How a history is written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum InputFormat {
-    /// JSON Lines, an event each
+    /// JSON Lines, one event per line
     Native,
-    /// Jepsen's operations, in EDN or as history.txt has them
+    /// Jepsen's operations, in EDN or history.txt format
     Jepsen,
     /// Porcupine's operations, in JSON
     Porcupine,
@@ -437,9 +437,9 @@ impl From<InputFormat> for import::Format {
 /// What a read says that returned null.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum NullRead {
-    /// That it found nothing: the key was absent
+    /// The key was absent
     Initial,
-    /// Nothing: it is always legal
+    /// The result is unknown, so the read is always legal
     Any,
 }
 
@@ -473,7 +473,7 @@ pub struct Which {
 /// Which seed.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Seed {
-    /// The seed that everything random grows from
+    /// The seed for all random choices
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = parse_seed)]
     pub seed: u64,
 }
@@ -481,41 +481,41 @@ pub struct Seed {
 /// For people or for programs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum Format {
-    /// For people
+    /// Human-readable text
     #[default]
     Text,
-    /// For programs, on one line
+    /// JSON on a single line
     Json,
 }
 
 /// What to draw of a run, and how.
 #[derive(Args, Clone, Debug)]
 pub struct DrawOptions {
-    /// Virtual time at which the window begins, such as 120ms; the begin of the run unless given
+    /// The virtual time at which the window starts, such as 120ms (default: the start of the run)
     #[arg(long, value_name = "TIME", value_parser = parse_span)]
     pub from: Option<Span>,
-    /// Virtual time at which the window ends; the end of the run unless given
+    /// The virtual time at which the window ends (default: the end of the run)
     #[arg(long, value_name = "TIME", value_parser = parse_span)]
     pub to: Option<Span>,
-    /// Choose the window around something that happened: anomaly, anomaly:2 for the second one, fault, fault:2
+    /// Centre the window on an event: anomaly, anomaly:2 for the second one, fault, or fault:2
     #[arg(long, value_name = "WHAT", conflicts_with_all = ["from", "to"])]
     pub around: Option<Around>,
     /// Draw the history as clients saw it, with a lane for each process and a bar for each operation
     #[arg(long, conflicts_with_all = ["from", "to"])]
     pub timeline: bool,
-    /// Draw what only this protocol has, such as its replicated logs, as it is at this virtual time
+    /// Draw the protocol's own state, such as its replicated logs, at this virtual time
     #[arg(long, visible_alias = "sections", value_name = "TIME", value_parser = parse_span, conflicts_with_all = ["from", "to", "around", "timeline"])]
     pub logs: Option<Span>,
-    /// Draw which write of this key replaced which
+    /// Draw the version graph of this key
     #[arg(long, value_name = "KEY", conflicts_with_all = ["from", "to", "around", "timeline", "logs"])]
     pub versions: Option<String>,
-    /// For light or dark pages; an SVG for both asks the page it is on
+    /// The colour theme: light, dark, or auto for an SVG that follows its page
     #[arg(long, value_name = "THEME", value_parser = parse_theme, default_value = "auto")]
     pub theme: Theme,
-    /// The image's format; by the name of the file unless given
+    /// The image format (default: inferred from the file name)
     #[arg(long, value_enum)]
     pub format: Option<ImageFormat>,
-    /// The file to write; standard output unless given
+    /// The file to write (default: standard output)
     #[arg(long, value_name = "FILE")]
     pub out: Option<PathBuf>,
     /// Replace the file if it exists
@@ -526,9 +526,9 @@ pub struct DrawOptions {
 /// The format of an image.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum ImageFormat {
-    /// Shapes and text, sharp at every size
+    /// A vector image
     Svg,
-    /// Pixels
+    /// A bitmap image
     Png,
 }
 
@@ -538,7 +538,7 @@ pub enum TraceFormat {
     /// A line of JSON for each event
     #[default]
     Jsonl,
-    /// What ui.perfetto.dev opens
+    /// Chrome's trace format, which ui.perfetto.dev opens
     Chrome,
 }
 
@@ -550,8 +550,8 @@ fn model_parser() -> impl TypedValueParser<Value = Model> {
 }
 
 fn order_parser() -> impl TypedValueParser<Value = Order> {
-    let real_time =
-        PossibleValue::new("real-time").help("What ended before another began came first");
+    let real_time = PossibleValue::new("real-time")
+        .help("An operation that ended before another began comes first");
     let session = PossibleValue::new("session").help("Only the order within each session is known");
     PossibleValuesParser::new([real_time, session]).map(|name| match name.as_str() {
         "session" => Order::Session,

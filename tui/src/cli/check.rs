@@ -94,7 +94,8 @@ fn tell_of_null_reads(options: &CheckOptions, imported: &Imported, setting: &Set
     let count = reads.filter(is_null).count();
     if count > 0 {
         tell(&format!(
-            "reads that returned nil: {count}; as in Knossos they say nothing, and with `--null-read initial` that the key was absent"
+            "reads that returned nil: {count}; as in Knossos they are always legal, but with `--null-read initial` they \
+             mean that the key was absent"
         ));
     }
 }
@@ -186,11 +187,14 @@ fn setting(options: &CheckOptions, imported: &Imported) -> Setting {
 fn terms(options: &CheckOptions, asked: Asked) -> anyhow::Result<Terms> {
     match asked {
         Asked::One(judge) if judge.terms.is_empty() && !options.terms.is_empty() => {
-            bail!("{} has no terms: it holds or it falls", judge.name)
+            bail!(
+                "{} has no terms: it either holds or is violated",
+                judge.name
+            )
         }
         Asked::One(judge) => Ok(file::terms_of(judge, &options.terms)?),
         Asked::Ladder if options.terms.is_empty() => Ok(Terms::default()),
-        Asked::Ladder => bail!("terms are those of one guarantee, and all of them are asked for"),
+        Asked::Ladder => bail!("terms apply to one guarantee, but all guarantees were requested"),
     }
 }
 

@@ -23,9 +23,9 @@ pub(super) const EXAMPLES: &str = "Examples:
   seedbed compare my.toml --set 'acknowledgement={ wait = \"any\", count = 2 },all'
   seedbed compare my.toml --set load.readers.reads_percent=50,90 --svg reads.svg
 
-A setting is a place in the scenario's file: cluster.heartbeat, load.NAME.think, fault.2.until; heartbeat alone
-will do where nothing else is meant. Its values are TOML, and a bare word is a text. Several settings are tried in
-every combination; the first is what the others are held against. One value alone is held against the file as it is.
+A setting is a path into the scenario file: cluster.heartbeat, load.NAME.think, fault.2.until; heartbeat alone
+is enough if it is unambiguous. Values are TOML, and a bare word is a string. Several settings are tried in
+every combination; the first is the baseline. A single value is compared with the unchanged file.
 
 To look at one of the designs:
   seedbed show failover/lost-writes --set acknowledgement=majority > my.toml && seedbed explore my.toml";
@@ -33,13 +33,13 @@ To look at one of the designs:
 /// What to compare, and how.
 #[derive(Args, Debug)]
 pub struct Options {
-    /// A setting and its values; may be given again
+    /// A setting and the values to compare; can be repeated
     #[arg(long = "set", value_name = "SETTING=A,B", required = true)]
     pub settings: Vec<Setting>,
-    /// The seeds from A up to but without B
+    /// The range of seeds, including A and excluding B
     #[arg(long, value_name = "A..B", default_value = "1..101")]
     pub seeds: Seeds,
-    /// How many runs at once; as many as there are processors unless given
+    /// The number of parallel runs (default: one per processor)
     #[arg(long, value_name = "N")]
     pub jobs: Option<NonZeroUsize>,
     /// Draw the differences to this file
@@ -48,7 +48,7 @@ pub struct Options {
     /// Replace the picture if it exists
     #[arg(long, requires = "svg")]
     pub force: bool,
-    /// For people or for programs
+    /// The output format
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
 }

@@ -29,7 +29,7 @@ pub(super) fn draw(argument: &str, seed: u64, options: &DrawOptions) -> anyhow::
         .map(|path| OutputFile::new(path, options.force))
         .transpose()?;
     if format == ImageFormat::Png && out.is_none() && io::stdout().is_terminal() {
-        bail!("a PNG is nothing for a terminal; name a file with --out");
+        bail!("a PNG can't be written to a terminal; name a file with --out");
     }
     let picture = match (options.timeline, options.logs, &options.versions) {
         (true, ..) => timeline(argument, seed, options.around)?,

@@ -129,7 +129,7 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
             check_determinism,
         }) => {
             if trace.is_some() && trace == history {
-                bail!("the trace and the history want a file each");
+                bail!("the trace and the history need a file each");
             }
             let history = history
                 .map(|path| OutputFile::new(&path, force))
@@ -323,7 +323,7 @@ fn report(
 
 fn explore(which: Option<(&str, u64)>) -> anyhow::Result<Exit> {
     if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
-        bail!("this needs a terminal; `seedbed list` and `seedbed run SCENARIO` do without one");
+        bail!("this needs a terminal; `seedbed list` and `seedbed run SCENARIO` work without one");
     }
     let theme = Theme {
         colour: colours_are_wanted(),
@@ -383,7 +383,7 @@ pub fn draw_picture(
     host.seek(&mut model, at.map(|at| Instant::ZERO + at));
     for key in keys.chars() {
         if host.send(&mut model, Input::Key(Key::Char(key))) == Flow::Leave {
-            bail!("the key {key:?} leaves Seedbed, so that there is no screen to draw");
+            bail!("the key {key:?} leaves Seedbed, so there is no screen to draw");
         }
     }
     let mut terminal = Terminal::new(TestBackend::new(size.width, size.height))?;

@@ -30,7 +30,7 @@ pub(super) const EXAMPLES: &str = "Examples:
   seedbed predict --n 3 --all --sites 2,1 --between-sites 40ms --write-latency 1ms
 
 DIST is a duration such as 5ms, or a distribution as in scenario files, or @FILE with measured
-latencies: one a line, in milliseconds or with a unit, or the percentiles that HdrHistogram prints.";
+latencies: one per line, in milliseconds or with a unit, or the percentiles that HdrHistogram prints.";
 
 /// What to predict, and from what.
 #[derive(Args, Debug)]
@@ -47,19 +47,19 @@ pub struct Options {
     /// Compare every r and w
     #[arg(long, conflicts_with_all = ["r", "w"])]
     pub all: bool,
-    /// How long a write takes to a replica, until it can be read there
+    /// The time for a write to reach a replica and become readable there
     #[arg(long, value_name = "DIST")]
     pub write_latency: String,
-    /// How long its acknowledgement takes back; as the write unless given
+    /// The time for its acknowledgement to return (default: the write latency)
     #[arg(long, value_name = "DIST")]
     pub ack_latency: Option<String>,
-    /// How long a read takes to a replica; as the write unless given
+    /// The time for a read to reach a replica (default: the write latency)
     #[arg(long, value_name = "DIST")]
     pub read_latency: Option<String>,
-    /// How long its response takes back; as the write unless given
+    /// The time for its response to return (default: the write latency)
     #[arg(long, value_name = "DIST")]
     pub response_latency: Option<String>,
-    /// How many replicas each site has, such as 2,1; all in one site unless given
+    /// The number of replicas in each site, such as 2,1 (default: all in one site)
     #[arg(
         long,
         value_name = "N,N…",
@@ -67,10 +67,10 @@ pub struct Options {
         requires = "between_sites"
     )]
     pub sites: Vec<usize>,
-    /// How much longer a message takes to another site
+    /// The extra latency of a message between sites
     #[arg(long, value_name = "TIME", requires = "sites", value_parser = arguments::parse_span)]
     pub between_sites: Option<Span>,
-    /// Measure the same with a real protocol in the simulator, by so many writes for each r and w
+    /// Also measure a simulated leaderless cluster, with this many writes for each r and w
     #[arg(
         long,
         value_name = "WRITES",
@@ -80,19 +80,19 @@ pub struct Options {
         value_parser = clap::value_parser!(u64).range(1..=WRITES_MAX)
     )]
     pub simulate: Option<u64>,
-    /// How many writes and reads to draw
+    /// The number of writes and reads to sample
     #[arg(long, value_name = "N", default_value_t = 1_000_000)]
     pub samples: u64,
     /// Which seed
     #[command(flatten)]
     pub seed: arguments::Seed,
-    /// How many threads to use; as many as there are processors unless given
+    /// The number of threads (default: one per processor)
     #[arg(long, value_name = "N")]
     pub jobs: Option<NonZeroUsize>,
-    /// For people or for programs
+    /// The output format
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
-    /// Draw the share of stale reads to this file
+    /// Plot the fraction of stale reads to this file
     #[arg(long, value_name = "FILE.svg")]
     pub svg: Option<PathBuf>,
     /// Replace the picture if it exists
@@ -156,7 +156,7 @@ fn latency(option: &'static str, typed: &str) -> anyhow::Result<Latency> {
         return Ok(Latency::parse(option, typed)?);
     };
     if path.is_empty() {
-        bail!("{option} names no file, expected one behind the @");
+        bail!("{option} names no file, expected one after the @");
     }
     let context = || format!("can't read {path}, which {option} names");
     let mut bytes = Vec::new();

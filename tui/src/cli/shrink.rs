@@ -25,15 +25,15 @@ use crate::crash;
 /// What to keep, how long to search, and where to write it.
 #[derive(Args, Debug)]
 pub struct Options {
-    /// The check that has to fall still; unless given, that of the first expectation which is not met, or else the
-    /// first that falls
+    /// The check that must stay violated (default: that of the first unmet expectation, or else the
+    /// first violated check)
     #[arg(long, value_name = "VERDICT")]
     pub keep: Option<String>,
-    /// Let settings change, too, that decide what the cluster promises: when it acknowledges, where clients read, who
+    /// Also change settings that affect the cluster's guarantees: when it acknowledges, where clients read, and who
     /// may lead
     #[arg(long)]
     pub any_design: bool,
-    /// End after so long with the smallest scenario so far, as Ctrl-C does
+    /// Stop after this long and keep the smallest scenario so far, as Ctrl-C does
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u64).range(1..))]
     pub seconds: Option<u64>,
     /// Write the shrunk scenario to this file
@@ -42,7 +42,7 @@ pub struct Options {
     /// Replace the file if it exists
     #[arg(long)]
     pub force: bool,
-    /// For people or for programs
+    /// The output format
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
 }
@@ -129,7 +129,7 @@ impl Watch for Onlooker {
             operations, faults, ..
         } = smallest;
         self.bar.set_message(format!(
-            "; it still falls with {operations} operations and {faults} faults (Ctrl-C keeps that)"
+            "; still violated with {operations} operations and {faults} faults (Ctrl-C keeps that)"
         ));
     }
 

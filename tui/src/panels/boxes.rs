@@ -60,8 +60,8 @@ pub(super) fn draw(model: &Model, bars: &BarsView, area: Rect, frame: &mut Frame
 /// What stands where rows have no room.
 pub(super) fn more(model: &Model, hidden: usize) -> Line<'static> {
     let words = match hidden {
-        1 => "… 1 more row has no room here".to_owned(),
-        _ => format!("… {hidden} more rows have no room here"),
+        1 => "… 1 more row not shown".to_owned(),
+        _ => format!("… {hidden} more rows not shown"),
     };
     Line::styled(words, model.theme.style(Tint::Dim))
 }

@@ -17,7 +17,7 @@ pub fn draw_list(model: &Model, area: Rect, frame: &mut Frame<'_>) {
         (true, _) => format!(" Scenarios · filter: {}_ ", catalog.filter),
         (false, true) => format!(" Scenarios · {} ", shown.len()),
         (false, false) => format!(
-            " Scenarios · {} that hold “{}” ",
+            " Scenarios · {} matching “{}” ",
             shown.len(),
             catalog.filter
         ),
@@ -27,7 +27,7 @@ pub fn draw_list(model: &Model, area: Rect, frame: &mut Frame<'_>) {
     frame.render_widget(block, area);
     if shown.is_empty() {
         let line = Line::styled(
-            "No scenario holds that. Esc shows all again.",
+            "No scenario matches. Esc clears the filter.",
             model.theme.style(Tint::Dim),
         );
         put(frame, inner, 0, &line);

@@ -22,7 +22,7 @@ const COLUMNS: &[Column<Lab, MessageView>] = &[
     filling("message", 10, Align::Left, 0, |_, m| {
         (m.kind.clone(), Tint::Plain)
     }),
-    column("left at ms", 10, Align::Right, 1, |_, m| {
+    column("sent at ms", 10, Align::Right, 1, |_, m| {
         (text::millis(m.left_at), Tint::Dim)
     }),
 ];
@@ -36,7 +36,7 @@ pub(super) fn aside(lab: &Lab) -> String {
 
 pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
     if lab.view.in_flight.is_empty() {
-        let line = Line::styled("no message is on its way", model.theme.style(Tint::Dim));
+        let line = Line::styled("no messages in flight", model.theme.style(Tint::Dim));
         put(frame, area, 0, &line);
         return;
     }

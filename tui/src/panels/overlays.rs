@@ -104,7 +104,7 @@ fn draw_palette(model: &Model, query: &str, selected: usize, frame: &mut Frame<'
             frame,
             inner,
             1,
-            &Line::styled("nothing is called that", model.theme.style(Tint::Dim)),
+            &Line::styled("no matching action", model.theme.style(Tint::Dim)),
         );
     }
     let room = usize::from(inner.height.saturating_sub(1));
@@ -152,7 +152,7 @@ fn draw_faults(model: &Model, chooser: &FaultChooser, frame: &mut Frame<'_>) {
         put(frame, inner, row as u16 + 1, &line);
     }
     let below = match (chooser.kind(), &chooser.proposal) {
-        (None, _) => vec![Line::styled("no fault is called that", style(Tint::Dim))],
+        (None, _) => vec![Line::styled("no matching fault", style(Tint::Dim))],
         (Some(kind), proposal) => {
             let width = usize::from(inner.width);
             let summary = text::wrap(kind.summary(), width).into_iter().take(2);
@@ -160,7 +160,7 @@ fn draw_faults(model: &Model, chooser: &FaultChooser, frame: &mut Frame<'_>) {
             below.extend(summary.map(|line| Line::styled(line, style(Tint::Dim))));
             let what = match proposal {
                 Some((_, what)) => format!("→ {what}"),
-                None => "it can't strike here".to_owned(),
+                None => "not applicable here".to_owned(),
             };
             let what = text::wrap(&what, width).into_iter().take(2);
             below.extend(what.map(|line| Line::styled(line, style(Tint::Strong))));
@@ -248,7 +248,7 @@ fn story_lines(model: &Model, anomaly: usize, width: usize) -> Vec<Line<'static>
     );
     if !anomaly.story.is_empty() {
         lines.push(Line::default());
-        lines.push(Line::styled("How it came about", style(Tint::Strong)));
+        lines.push(Line::styled("How it happened", style(Tint::Strong)));
     }
     for step in &anomaly.story {
         for (index, line) in text::wrap(step, width.saturating_sub(2))

@@ -67,7 +67,7 @@ pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) 
     if lines.is_empty() {
         let words = match lab.view.step {
             0 => "The nodes have not started yet.",
-            _ => "There is nothing that only this protocol has to look at.",
+            _ => "This protocol has no view of its own.",
         };
         lines.push(Line::styled(words, model.theme.style(Tint::Dim)));
     }
@@ -127,7 +127,7 @@ fn section_lines(
     if lines.len() > height {
         let hidden = lines.len() + 1 - height;
         lines.truncate(height.saturating_sub(1));
-        let words = format!("… {hidden} more lines have no room here");
+        let words = format!("… {hidden} more lines not shown");
         lines.push(Line::styled(words, model.theme.style(Tint::Dim)));
     }
     lines

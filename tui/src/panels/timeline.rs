@@ -16,7 +16,7 @@ use crate::theme::Tint;
 pub(super) fn aside(lab: &Lab) -> String {
     let faults = match lab.view.faults.len() {
         0 => "no faults",
-        _ => "█ fault holds, ▒ over, ░ to come",
+        _ => "█ fault active, ▒ over, ░ to come",
     };
     match lab.view.reigns.iter().any(|it| it.deposed_at.is_some()) {
         true => format!("{DEPOSED} leads though deposed; {faults}"),

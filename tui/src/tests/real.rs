@@ -281,7 +281,7 @@ fn a_fault_that_can_not_strike_the_node_is_refused() {
     driven.type_keys("fbit-rot");
     driven.press(&[Key::Enter]);
     let notice = driven.model.notice.as_ref().expect("it says why");
-    assert!(notice.text.contains("can't strike"), "{notice:?}");
+    assert!(notice.text.contains("does not apply"), "{notice:?}");
     assert_eq!(driven.faults_that_hold(), Vec::<Fault>::new());
 }
 

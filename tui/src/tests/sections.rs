@@ -131,7 +131,7 @@ fn where_rows_have_no_room_a_line_says_how_many() {
     section.bars.rows = many.collect();
     let shown = panel(SMALL, &[section], "9");
     assert!(shown.contains("bay-3 "), "{shown}");
-    assert!(shown.contains("more rows have no room here"), "{shown}");
+    assert!(shown.contains("more rows not shown"), "{shown}");
 }
 
 #[test]

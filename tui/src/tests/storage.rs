@@ -54,10 +54,10 @@ fn lsm() -> ShapeView {
     ShapeView::Bars(BarsView {
         legend: vec![
             (Live, "table with its number"),
-            (Busy, "in work"),
+            (Busy, "in progress"),
             (Mark, "in memory"),
         ],
-        scale: "tables stand where their keys do, from k000 to k099".to_owned(),
+        scale: "tables are placed by key range, from k000 to k099".to_owned(),
         rows: vec![
             row(
                 "memtable",
@@ -101,7 +101,7 @@ fn segments() -> ShapeView {
     ShapeView::Bars(BarsView {
         legend: vec![
             (Live, "live"),
-            (Busy, "live, in work"),
+            (Busy, "live, merging"),
             (Mark, "tombstones"),
             (Dead, "dead (replaced or deleted)"),
         ],
@@ -215,17 +215,17 @@ fn inside(shape: ShapeView) -> InsideView {
             fact(
                 "cache",
                 3,
-                "had the block 61.0 % of 410 looks; 3.8 KiB of 4.0 KiB held",
+                "hit in 61.0 % of 410 lookups; 3.8 KiB of 4.0 KiB held",
             ),
             fact(
                 "filters",
                 3,
-                "Bloom filters spared 42 of 73 looks into tables; of absent keys they let 2.3 % of 43 through",
+                "Bloom filters avoided 42 of 73 table lookups; false positives: 2.3 % of 43",
             ),
             fact(
                 "policy",
                 4,
-                "levelled compaction: what is over its limit is merged into the next level",
+                "levelled compaction: a level over its limit is merged into the next",
             ),
             fact("holds", 2, "21.0 KiB in 12 files; 8.5 KiB of memory"),
             fact(
@@ -239,12 +239,12 @@ fn inside(shape: ShapeView) -> InsideView {
             fact(
                 "pool",
                 2,
-                "24 of 32 pages, 5 of them dirty; had the page 99.1 % of 1906 looks",
+                "24 of 32 pages, 5 of them dirty; hit in 99.1 % of 1906 lookups",
             ),
             fact(
                 "redo log",
                 3,
-                "23.0 KiB in 2 files, 19.6 KiB to redo after a crash; 3 checkpoints; the first change of a page after a checkpoint logs all of it",
+                "23.0 KiB in 2 files, 19.6 KiB to redo after a crash; 3 checkpoints; the first change to a page after a checkpoint logs the full page",
             ),
             fact(
                 "holds",
@@ -366,7 +366,7 @@ fn a_node_that_is_down_shows_no_storage() {
     for size in [LARGE, SMALL] {
         let model = showing(size, &[down.clone(), lsm_store()]);
         let shown = screen(&model).backend().to_string();
-        assert!(shown.contains("It does not run."), "{shown}");
+        assert!(shown.contains("This node is down."), "{shown}");
     }
 }
 

@@ -99,7 +99,7 @@ fn a_crash_empties_the_panel_and_a_restart_fills_it_again() {
     driven.press(&[Key::Down]);
     assert!(driven.screen().contains("memtable"));
     driven.type_keys("c");
-    assert!(driven.screen().contains("It does not run."));
+    assert!(driven.screen().contains("This node is down."));
     driven.type_keys("r>>");
     assert!(driven.screen().contains("memtable"), "{}", driven.screen());
 }

@@ -102,7 +102,7 @@ fn an_anomaly_that_is_found_while_going_on_is_told_and_selected() {
             .notice
             .unwrap()
             .text
-            .starts_with("read-your-writes fell")
+            .starts_with("read-your-writes violated")
     );
 }
 

@@ -41,7 +41,7 @@ pub(super) fn strike(model: &mut Model, action: Action) -> Vec<Effect> {
         return Vec::new();
     };
     let Some(node) = lab.selected_node() else {
-        return refuse(model, "There is no node to strike.");
+        return refuse(model, "No node is selected.");
     };
     let (id, name) = (node.id, node.name.clone());
     match action {
@@ -51,7 +51,7 @@ pub(super) fn strike(model: &mut Model, action: Action) -> Vec<Effect> {
                 .active_faults()
                 .any(|f| is_crash_of(&f.fault, id) && node.state == NodeState::Down) =>
         {
-            refuse(model, format!("{name} is down already."))
+            refuse(model, format!("{name} is already down."))
         }
         Action::Crash => {
             notice(
@@ -84,7 +84,7 @@ pub(super) fn strike(model: &mut Model, action: Action) -> Vec<Effect> {
                 notice(
                     model,
                     Tone::Plain,
-                    format!("{name} pauses; p lets it go on."),
+                    format!("{name} is paused; p resumes it."),
                 );
                 return vec![Effect::Inject(Fault::Pause { node: id })];
             }
@@ -119,9 +119,9 @@ pub(super) fn strike(model: &mut Model, action: Action) -> Vec<Effect> {
         Action::HealAll => {
             let effects = lift(lab.active_faults());
             if effects.is_empty() {
-                return refuse(model, "No fault holds now.");
+                return refuse(model, "No fault is active.");
             }
-            notice(model, Tone::Plain, "Every fault that held is lifted.");
+            notice(model, Tone::Plain, "All active faults have been lifted.");
             effects
         }
         _ => Vec::new(),
@@ -177,8 +177,8 @@ pub(super) fn strike_by_choice(model: &mut Model, chooser: FaultChooser) -> Vec<
             notice(model, Tone::Plain, format!("{what}; H heals everything."));
             vec![Effect::Inject(fault)]
         }
-        (None, Some(kind)) => refuse(model, format!("{} can't strike {name}.", kind.name)),
-        (None, None) => refuse(model, "No fault is called that."),
+        (None, Some(kind)) => refuse(model, format!("{} does not apply to {name}.", kind.name)),
+        (None, None) => refuse(model, "No fault matches."),
     }
 }
 
@@ -220,7 +220,7 @@ pub(super) fn strike_link(model: &mut Model, picker: &Picker) -> Vec<Effect> {
             let effects = targets.into_iter().map(delay).map(Effect::Inject).collect();
             (
                 effects,
-                format!("Added {extra} to {link_name}; D takes it away."),
+                format!("Added {extra} to {link_name}; D removes it."),
             )
         }
     };

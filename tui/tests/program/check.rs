@@ -322,7 +322,7 @@ fn final_contents_show_what_was_lost() {
     );
 }
 
-// What is no history, or not one that can be judged.
+// What is not a history, or not one that can be judged.
 
 #[test]
 fn a_truncated_file_is_refused_with_its_line() {
@@ -419,9 +419,17 @@ fn what_can_not_be_read_is_refused() {
     assert!(bench.refuses(&["missing.jsonl"]).contains("missing.jsonl"));
     assert!(bench.refuses(&["folder"]).contains("folder"));
     bench.put("words.txt", "hello\n");
-    assert!(bench.refuses(&["words.txt"]).contains("this is no history"));
+    assert!(
+        bench
+            .refuses(&["words.txt"])
+            .contains("this is not a history")
+    );
     #[cfg(unix)]
-    assert!(bench.refuses(&["/dev/zero"]).contains("this is no history"));
+    assert!(
+        bench
+            .refuses(&["/dev/zero"])
+            .contains("this is not a history")
+    );
     bench.refuses(&[]);
 }
 
@@ -453,7 +461,7 @@ fn terms_say_how_far_a_guarantee_may_be_missed() {
     assert_eq!(
         (status, &answer["terms"]),
         (3, &Value::from("versions 1, time 500 ms")),
-        "the history has no times"
+        "the history has no timestamps"
     );
     let timed: String = register("1")
         .lines()

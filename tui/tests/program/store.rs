@@ -135,7 +135,7 @@ fn a_directory_of_another_engine_version_or_program_is_refused_by_name() {
     assert!(
         bench
             .refuses(&["--engine", "log", "get", "a"])
-            .contains("of the engine hash, not log")
+            .contains("uses the engine hash, not log")
     );
     let marker = bench.path("s/STORE");
     let said = fs::read_to_string(&marker).unwrap();

@@ -259,7 +259,7 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     refuses(
         sweep,
         &good,
-        "s.jsonl exists; --resume goes on with it, --force replaces it",
+        "s.jsonl exists; --resume continues it, --force replaces it",
     );
     let out = "--out s.jsonl --resume";
     refuses(
@@ -305,7 +305,7 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     refuses(
         resume,
         &good.replace("{\"seed\":4,", "{\"seed\":5,"),
-        "s.jsonl:5: seed 5 stands where seed 4 belongs",
+        "s.jsonl:5: found seed 5 where seed 4 belongs",
     );
     refuses(
         resume,
@@ -316,7 +316,7 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     refuses(
         resume,
         &twice,
-        "s.jsonl:10: seed 8 does not belong into this file",
+        "s.jsonl:10: seed 8 does not belong in this file",
     );
     // The last line is run again: a program that has changed would spoil the sweep.
     let last = good.lines().last().unwrap();
@@ -324,7 +324,7 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     refuses(
         resume,
         &good.replace(last, &other),
-        "s.jsonl:9: seed 8 gives another line now",
+        "s.jsonl:9: seed 8 no longer gives the recorded result",
     );
 
     bench.put("coin.toml", &COIN.replace("2ms", "3ms"));
@@ -336,7 +336,7 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     assert!(
         bench
             .refuses("sweep coin.toml --seeds 1..9 --out .")
-            .contains("no plain file")
+            .contains("not a regular file")
     );
     assert!(
         bench
@@ -428,7 +428,7 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
         ),
         (
             "1.jsonl edited.jsonl 3.jsonl",
-            "edited.jsonl:1: this is a sweep of another text of coin.toml than 1.jsonl",
+            "edited.jsonl:1: this sweep used a different version of coin.toml than 1.jsonl",
         ),
         (
             "1.jsonl version.jsonl 3.jsonl",
@@ -448,7 +448,7 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
         ),
         (
             "1.jsonl twisted.jsonl 3.jsonl",
-            "twisted.jsonl:3: seed 7 stands where seed 6 belongs",
+            "twisted.jsonl:3: found seed 7 where seed 6 belongs",
         ),
         (
             "1.jsonl longest.jsonl 3.jsonl",

@@ -246,7 +246,7 @@ pub fn take(entry: &MeasureEntry, subject: &Subject, run: &RunSeen<'_>) -> Resul
         }
         (Measured::Replica(take), Subject::Replica(name)) => {
             let Some(replicas) = run.replicas else {
-                return Err("replicas can't be looked into here".to_owned());
+                return Err("replicas can't be inspected here".to_owned());
             };
             let replica = replicas.iter().find(|it| it.name == *name);
             let number = replica.and_then(take);

@@ -33,7 +33,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     failed.sort_by_key(|it| (it.completed.as_ref().map(|it| it.at), it.id));
     let judge = Judge { question, failed };
     if question.history.is_empty() {
-        return Ok(Ruling::undecided("nobody asked for anything"));
+        return Ok(Ruling::undecided("there were no requests"));
     }
     if terms.outage.is_none() && terms.recovery.is_none() && terms.failures.is_none() {
         let longest = outages(question.history)
@@ -90,7 +90,7 @@ impl<'a> Judge<'a> {
             .filter(|it| ended(it) >= outage.from && it.intended_at <= outage.to);
         let within: Vec<OperationId> = within.map(|it| it.id).collect();
         let reason = format!(
-            "From {} to {} nobody who asked was served, {} long; at most {most} was promised: availability falls.",
+            "From {} to {} no request was served, an outage of {}; the limit is {most}: availability is violated.",
             outage.from,
             outage.to,
             outage.length()
@@ -126,7 +126,7 @@ impl<'a> Judge<'a> {
             false => " while a fault held",
         };
         let reason = format!(
-            "{count} operations were not served{when}; at most {most} were promised: availability falls."
+            "{count} operations were not served{when}; the limit is {most}: availability is violated."
         );
         let summary = format!("{count} operations were not served{when}");
         let operation = self.question.history.operation(*one_too_many.last()?);
@@ -137,7 +137,7 @@ impl<'a> Judge<'a> {
     /// What failed although it began later than it should take to recover from all faults.
     fn recovery(&self, most: Span) -> Result<Vec<Witness>, String> {
         if self.faults().is_empty() {
-            return Err("no fault was lifted that we know of".to_owned());
+            return Err("no fault is known to have ended".to_owned());
         }
         let clear = clear_stretches(self.faults());
         let unserved = self.failed.iter().filter_map(|it| {
@@ -148,8 +148,7 @@ impl<'a> Judge<'a> {
         });
         let told = unserved.map(|(it, from)| {
             let reason = format!(
-                "The last fault had been lifted at {from}, {} before it was asked for; {most} to recover was promised: \
-                 availability falls.",
+                "The last fault ended at {from}, {} before this request; the recovery limit is {most}: availability is violated.",
                 it.invoked_at.since(from)
             );
             let summary = format!(

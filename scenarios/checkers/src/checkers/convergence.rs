@@ -45,7 +45,7 @@ fn diverged(history: &History, state: &FinalState, key: &str, at: Instant) -> Wi
             .map(|(replica, value)| holds(at, replica, key, *value)),
     );
     story.push(
-        "All faults are lifted and replication has come to rest: convergence falls.".to_owned(),
+        "All faults have ended and replication has settled: convergence is violated.".to_owned(),
     );
     let summary = format!(
         "the replicas ended with different values of {}",

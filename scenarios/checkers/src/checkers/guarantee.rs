@@ -50,17 +50,17 @@ pub static LATTICE: &[Implication] = &[
     Implication {
         stronger: "linearizable",
         weaker: "sequential",
-        because: "The order of a linearizable history keeps the order of every session and explains every read, and real time besides.",
+        because: "A linearizable order respects every session's order and explains every read; it also respects real time.",
     },
     Implication {
         stronger: "sequential",
         weaker: "cm",
-        because: "In the order of a sequential history each session finds one that explains all its reads, and which keeps causal order.",
+        because: "A sequential order gives each session an order that explains all its reads and respects causality.",
     },
     Implication {
         stronger: "sequential",
         weaker: "ccv",
-        because: "Arbitrate as in the order of a sequential history, and let all that comes before an operation there be its past.",
+        because: "Use the sequential order for arbitration, and take everything before an operation as its past.",
     },
     Implication {
         stronger: "cm",
@@ -75,27 +75,27 @@ pub static LATTICE: &[Implication] = &[
     Implication {
         stronger: "ccv",
         weaker: "pram",
-        because: "Let causal order be what is visible: it holds session order, is closed, and lies within arbitration.",
+        because: "Take causal order as visibility: it includes session order, is transitive, and agrees with arbitration.",
     },
     Implication {
         stronger: "cm",
         weaker: "pram-per-process",
-        because: "Causal order holds the order of every session, so that the one order of a session's reads keeps it, too.",
+        because: "Causal order includes every session's order, so the order that explains a session's reads respects it too.",
     },
     Implication {
         stronger: "pram",
         weaker: "read-your-writes",
-        because: "It is one of the formulas that it is made of.",
+        because: "It is one of the conditions in its definition.",
     },
     Implication {
         stronger: "pram",
         weaker: "monotonic-reads",
-        because: "It is one of the formulas that it is made of.",
+        because: "It is one of the conditions in its definition.",
     },
     Implication {
         stronger: "pram",
         weaker: "monotonic-writes",
-        because: "It is one of the formulas that it is made of.",
+        because: "It is one of the conditions in its definition.",
     },
     Implication {
         stronger: "cc",
@@ -105,12 +105,12 @@ pub static LATTICE: &[Implication] = &[
     Implication {
         stronger: "consistent-prefix",
         weaker: "writes-follow-reads",
-        because: "Dependency runs in no circle: arbitrate in an order that extends it, and let a read see its source alone.",
+        because: "Dependencies have no cycle: arbitrate in an order that extends them, and let each read see only its source.",
     },
     Implication {
         stronger: "consistent-prefix",
         weaker: "monotonic-writes",
-        because: "Dependency runs in no circle: arbitrate in an order that extends it, and let a read see its source alone.",
+        because: "Dependencies have no cycle: arbitrate in an order that extends them, and let each read see only its source.",
     },
     Implication {
         stronger: "linearizable",

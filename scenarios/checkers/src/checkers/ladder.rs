@@ -170,7 +170,7 @@ impl Ladder {
 /// What one checker rules of a whole history, by real time.
 pub(super) fn judge(checker: Box<dyn OnlineChecker>, question: &Question<'_>) -> Ruling {
     if question.setting.order == Order::Session {
-        return Ruling::undecided("the history has no order in real time to go by");
+        return Ruling::undecided("the history has no real-time order");
     }
     let history = question.history;
     let mut ladder = Ladder {

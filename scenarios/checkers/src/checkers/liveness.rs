@@ -21,11 +21,13 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         Witness::new(question.history, Vec::new(), at, summary, story)
     };
     let Some(state) = question.finals else {
-        return Ok(Ruling::undecided("nobody looked whether it came to rest"));
+        return Ok(Ruling::undecided(
+            "it is unknown whether the cluster settled",
+        ));
     };
     if let Some(reason) = &state.unsettled {
-        let summary = format!("the cluster did not come to rest: {reason}");
-        let last = "All faults were to be over, and the time to settle is: liveness falls.";
+        let summary = format!("the cluster did not settle: {reason}");
+        let last = "All faults should have ended, and the time to settle has run out: liveness is violated.";
         return Ok(Ruling::from_witnesses(vec![witness(summary, last)], 0));
     }
     let Some(probes) = &state.probes else {
@@ -38,7 +40,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
             "{} asked for {} and got {failure}",
             probe.client, probe.asked
         );
-        let last = "All faults are lifted and replication has come to rest: liveness falls.";
+        let last = "All faults have ended and replication has settled: liveness is violated.";
         Some(witness(summary, last))
     });
     Ok(Ruling::from_witnesses(unanswered.collect(), 0))

@@ -181,7 +181,7 @@ pub enum JudgeKind {
 pub static CATALOG: &[CatalogEntry] = &[
     CatalogEntry {
         name: "read-your-writes",
-        promise: "One order of updates explains that each session sees its own.",
+        promise: "Each session sees its own updates, under one order of all updates.",
         kind: JudgeKind::Live(
             visibility::live::read_your_writes,
             visibility::read_your_writes::check,
@@ -190,7 +190,7 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: "monotonic-reads",
-        promise: "One order of updates explains that no session forgets what it has seen.",
+        promise: "No session's reads go backwards, under one order of all updates.",
         kind: JudgeKind::Live(
             visibility::live::monotonic_reads,
             visibility::monotonic_reads::check,
@@ -199,7 +199,7 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: "monotonic-writes",
-        promise: "Updates take their places in the order in which their session issued them.",
+        promise: "A session's updates take effect in the order in which it issued them.",
         kind: JudgeKind::Live(
             visibility::live::monotonic_writes,
             visibility::monotonic_writes::check,
@@ -208,7 +208,7 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: "writes-follow-reads",
-        promise: "What a session writes takes its place after what it had read.",
+        promise: "A session's writes are ordered after the writes that it has read.",
         kind: JudgeKind::Live(
             visibility::live::writes_follow_reads,
             visibility::writes_follow_reads::check,
@@ -217,7 +217,7 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: "pram",
-        promise: "Everybody sees each session's updates in their order, and one order of all explains it.",
+        promise: "Everyone sees each session's updates in order, under one order of all updates.",
         kind: JudgeKind::Live(visibility::live::pram, visibility::pram::check),
         terms: &[Term::Budget],
     },
@@ -229,7 +229,7 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: "consistent-prefix",
-        promise: "Who sees an update sees all that it depends on, then and later.",
+        promise: "A session that sees an update also sees everything it depends on, from then on.",
         kind: JudgeKind::History(consistent_prefix::check),
         terms: &[Term::Budget],
     },
@@ -253,7 +253,7 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: sequential::NAME,
-        promise: "One order of all operations keeps every session's own and explains every answer.",
+        promise: "One order of all operations respects each session's order and explains every result.",
         kind: JudgeKind::History(sequential::check),
         terms: &[Term::Model, Term::Budget],
     },
@@ -278,7 +278,7 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: "read-your-writes-across-devices",
-        promise: "A user sees their own acknowledged updates, or newer ones, on whichever device.",
+        promise: "A user sees their own acknowledged updates, or newer ones, on every device.",
         kind: JudgeKind::Live(
             |_| {
                 Some(Box::new(
@@ -291,7 +291,7 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: "monotonic-reads-in-real-time",
-        promise: "What a session has seen does not go away again.",
+        promise: "A session never reads older data than it has already seen.",
         kind: JudgeKind::Online(
             |_| {
                 Some(Box::new(
@@ -304,37 +304,37 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: "convergence",
-        promise: "Healed and at rest, all live replicas hold the same.",
+        promise: "After faults end and replication settles, all live replicas hold the same data.",
         kind: JudgeKind::Final(convergence::check),
         terms: &[],
     },
     CatalogEntry {
         name: "durability",
-        promise: "What was acknowledged is there in the end, and what was refused is not.",
+        promise: "Acknowledged updates are present at the end, and refused ones are not.",
         kind: JudgeKind::Final(durability::check),
         terms: &[Term::Level],
     },
     CatalogEntry {
         name: "liveness",
-        promise: "Healed, the cluster comes to rest and answers again.",
+        promise: "After faults end, the cluster settles and serves requests again.",
         kind: JudgeKind::Final(liveness::check),
         terms: &[],
     },
     CatalogEntry {
         name: "bounded-staleness",
-        promise: "No read is further behind than so many versions, or so long.",
+        promise: "No read is staler than a given number of versions or length of time.",
         kind: JudgeKind::Live(bounded_staleness::live::live, bounded_staleness::check),
         terms: &[Term::Versions, Term::Time],
     },
     CatalogEntry {
         name: "durability-throughout",
-        promise: "What was acknowledged is there at every look from then on.",
+        promise: "Every later read reflects an acknowledged update.",
         kind: JudgeKind::History(durability::throughout::check),
         terms: &[],
     },
     CatalogEntry {
         name: "availability",
-        promise: "Whoever asks is served: no outage is longer than so long, and so soon after faults all works again.",
+        promise: "Requests are served: outages and recovery after faults stay within given limits.",
         kind: JudgeKind::History(availability::check),
         terms: &[Term::Outage, Term::Recovery, Term::Failures],
     },
@@ -346,43 +346,43 @@ pub static CATALOG: &[CatalogEntry] = &[
     },
     CatalogEntry {
         name: "no-discarded-conflict",
-        promise: "Of two acknowledged writes at once, neither is gone without a trace.",
+        promise: "Neither of two concurrent acknowledged writes is silently discarded.",
         kind: JudgeKind::Contents(conflicts::discarded::check),
         terms: &[],
     },
     CatalogEntry {
         name: "no-resurrected-delete",
-        promise: "What was deleted does not come back.",
+        promise: "Deleted data does not come back.",
         kind: JudgeKind::Contents(conflicts::resurrected::check),
         terms: &[],
     },
     CatalogEntry {
         name: "no-duplicated-effect",
-        promise: "What was asked for once takes effect once.",
+        promise: "An operation requested once takes effect once.",
         kind: JudgeKind::Contents(conflicts::duplicated::check),
         terms: &[],
     },
     CatalogEntry {
         name: "no-sibling-explosion",
-        promise: "No key has more siblings than so many.",
+        promise: "No key has more than a given number of siblings.",
         kind: JudgeKind::Contents(conflicts::siblings::check),
         terms: &[Term::Siblings],
     },
     CatalogEntry {
         name: "no-split-brain",
-        promise: "At no time do two replicas accept what can't both stand.",
+        promise: "Two replicas never accept incompatible updates.",
         kind: JudgeKind::History(conflicts::split_brain::check),
         terms: &[],
     },
     CatalogEntry {
         name: "no-reused-number",
-        promise: "A number that the store has given is never given to anything else.",
+        promise: "The store never assigns the same number twice.",
         kind: JudgeKind::History(conflicts::reused::check),
         terms: &[],
     },
     CatalogEntry {
         name: "no-divergent-handler",
-        promise: "Replicas that saw the same updates make the same of them.",
+        promise: "Replicas resolve the same conflict in the same way.",
         kind: JudgeKind::Contents(conflicts::divergent::check),
         terms: &[],
     },
@@ -534,7 +534,7 @@ fn beyond_keys(history: &History) -> Option<String> {
         _ => "was executed",
     };
     Some(format!(
-        "{text} {what}, and this judge knows reads and writes of keys alone"
+        "{text} {what}, and this checker supports only reads and writes of keys"
     ))
 }
 
@@ -542,7 +542,7 @@ fn beyond_keys(history: &History) -> Option<String> {
 fn repeated(history: &History, write: OperationId) -> String {
     let operation = history.operation(write);
     format!(
-        "{} is written to {} twice, so that a read does not name its write",
+        "{} is written to {} twice, so a read does not identify its write",
         story::left_behind(operation),
         story::object(operation)
     )

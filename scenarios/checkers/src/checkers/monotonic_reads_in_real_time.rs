@@ -264,7 +264,7 @@ fn witness(
     let summary = format!("{} read {} and got {got}", user(reader), object(reader));
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     story.push(format!(
-        "{}; what a session has seen must not go away again: monotonic-reads-in-real-time falls.",
+        "{}; a session's reads must not go back in time: monotonic-reads-in-real-time is violated.",
         capital(reason)
     ));
     let at = reader.completed.as_ref().expect("the read has ended").at;

@@ -27,7 +27,7 @@ impl<'a> Question<'a> {
     /// The final contents, where they mean something; else why they do not.
     pub(super) fn contents(&self) -> Result<&'a FinalState, String> {
         let Some(state) = self.finals else {
-            return Err("nobody looked what the replicas hold in the end".to_owned());
+            return Err("the final contents of the replicas are unknown".to_owned());
         };
         state.why_not_judged().map_or(Ok(state), Err)
     }

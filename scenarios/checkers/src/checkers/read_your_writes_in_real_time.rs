@@ -201,8 +201,7 @@ fn missed(
     operations.sort_unstable();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     story.push(format!(
-        "The read began {} after {} was acknowledged to the same {}, so it had to see that or something newer: \
-         {} falls.",
+        "The read began {} after {} was acknowledged to the same {}, so it had to see that or something newer: {} is violated.",
         between(acknowledged_at, reader.invoked_at),
         the_update(update),
         promise.whom(),

@@ -591,7 +591,7 @@ fn without_times_a_bound_in_time_is_undecided() {
         assert!(!text.contains(" ms ") && !text.contains(" ms,"), "{text}");
         assert_eq!(
             right == Verdict::Undecided,
-            text.contains("has no times"),
+            text.contains("has no timestamps"),
             "{text}"
         );
     }

@@ -319,7 +319,7 @@ fn numbers_that_come_back_as_texts_are_told_whatever_the_verdict() {
             panic!("{:?}", answer.help());
         };
         assert!(help.starts_with("line 4 has the "), "{help}");
-        assert!(help.ends_with("write both alike"), "{help}");
+        assert!(help.ends_with("write both the same way"), "{help}");
     }
     let other_key = [(0, "write", "a", "17"), (1, "write", "b", "\"17\"")];
     let answer = answer(&one_after_the_other(&other_key), None, "linearizable");

@@ -514,14 +514,11 @@ fn left_out(timeline: &Timeline<'_>, shown: &Shown, labels: usize) -> Vec<String
         lines.push(format!("Left out: {}.", missing.join(", ")));
     }
     if shown.skipped.iter().any(|&count| count > 0) {
-        lines.push(
-            "A dotted line with a number: so many operations that began there are not shown."
-                .to_owned(),
-        );
+        lines.push("A dotted line gives the number of operations omitted there.".to_owned());
     }
     if let Clock::Lines(_) = timeline.clock {
         lines.push(
-            "The file has no times: what is to the right stands further below in it.".to_owned(),
+            "The file has no timestamps: left to right follows the order of its lines.".to_owned(),
         );
     }
     lines

@@ -16,7 +16,7 @@ fn changes_of_the_members_that_make_no_sense_are_told_in_their_place() {
         ),
         (
             "[{ at = \"5s\", join = \"replica-4\" }]",
-            "when the scenario is over already",
+            "after the scenario has ended",
         ),
         ("[{ join = \"replica-4\" }]", "lacks the field `at`"),
         ("[{ at = \"1s\" }]", "lacks the field `join`"),

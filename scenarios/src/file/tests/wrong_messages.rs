@@ -70,7 +70,7 @@ fn a_message_whose_fate_is_said_twice() {
         "by = \"2s\"\n[[message]]\nfrom = \"l\"\nto = \"f1\"\nkind = \"append\"\nnumber = 3\nfate = \"lose\"\n",
     );
     insta::assert_snapshot!(told(&twice), @r#"
-    small.toml:62:1: error: what becomes of this message is said already
+    small.toml:62:1: error: the fate of this message is already set
        |
     62 | [[message]]
        | ^^^^^^^^^^^ expected each message once

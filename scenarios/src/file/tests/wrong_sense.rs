@@ -18,7 +18,7 @@ fn an_end_before_the_beginning() {
 fn an_end_after_the_end() {
     let text = small_with("until = \"600ms\"", "until = \"3s\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:47:9: error: `until` is 3 s, when the scenario is over already
+    small.toml:47:9: error: `until` is 3 s, after the scenario has ended
        |
     47 | until = "3s"
        |         ^^^^ expected at most the scenario's duration, 2 s
@@ -31,7 +31,7 @@ fn an_end_after_the_end() {
 fn a_step_after_the_end() {
     let text = small_with("at = \"10ms\"", "at = \"2s\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:32:6: error: `at` is 2 s, when the scenario is over already
+    small.toml:32:6: error: `at` is 2 s, after the scenario has ended
        |
     32 | at = "2s"
        |      ^^^^ expected less than the scenario's duration, 2 s
@@ -194,7 +194,7 @@ fn an_exponent_that_is_not_finite() {
 fn an_exponent_below_zero() {
     let text = small_with("0.99", "-1");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:43:44: error: `exponent` makes no Zipf distribution: exponent is -1, expected 0 to 20
+    small.toml:43:44: error: `exponent` is not a valid Zipf distribution: exponent is -1, expected 0 to 20
        |
     43 | keys = { distribution = "zipf", exponent = -1 }
        |                                            ^^ expected a number from 0 to 20
@@ -324,7 +324,7 @@ fn a_distribution_the_wrong_way_round() {
         "\"uniform\", low = \"9ms\", high = \"3ms\"",
     );
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:24:43: error: `low` makes no distribution: low is 9 ms, expected at most high, which is 3 ms
+    small.toml:24:43: error: `low` is not a valid distribution: low is 9 ms, expected at most high, which is 3 ms
        |
     24 | delay = { distribution = "uniform", low = "9ms", high = "3ms" }
        |                                           ^^^^^
@@ -338,7 +338,7 @@ fn a_mixture_of_nothing() {
         "\"mixture\", of = [{ weight = 0, distribution = \"fixed\", value = \"1ms\" }]",
     );
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:24:42: error: `of` makes no distribution: the mixture has no part to choose, expected at least one with a weight above 0
+    small.toml:24:42: error: `of` is not a valid distribution: the mixture has no part to choose, expected at least one with a weight above 0
        |
     24 | delay = { distribution = "mixture", of = [{ weight = 0, distribution = "fixed", value = "1ms" }] }
        |                                          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^

@@ -89,7 +89,7 @@ fn a_duration_without_a_unit() {
 fn a_duration_in_another_unit() {
     let text = small_with("\"2s\"", "\"2 min\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:3:12: error: `duration` is `2 min`, which is no number with a unit
+    small.toml:3:12: error: `duration` is `2 min`, which is not a number with a unit
       |
     3 | duration = "2 min"
       |            ^^^^^^^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m, at most 30 days
@@ -135,7 +135,7 @@ fn a_duration_above_the_longest() {
 fn a_delay_above_the_longest() {
     let text = small_with("delay = \"5ms\"", "delay = \"61m\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:20:9: error: `delay` makes no distribution: the span is 3660 s, expected at most 3600 s
+    small.toml:20:9: error: `delay` is not a valid distribution: the span is 3660 s, expected at most 3600 s
        |
     20 | delay = "61m"
        |         ^^^^^

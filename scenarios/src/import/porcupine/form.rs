@@ -133,7 +133,7 @@ impl Form<'_> {
             Some(Json::Text(name)) => name.to_lowercase(),
             Some(other) => {
                 let message = format!(
-                    "the function is named by {}: what a number means hangs on the model",
+                    "the function is named by {}: what a number means depends on the model",
                     other.kind()
                 );
                 return Err(self
@@ -175,7 +175,7 @@ impl Form<'_> {
             Some(Value::Null) => Ok(None),
             Some(value) => Ok(Some(value)),
             None => Err(self
-                .wrong(field, format!("{} is no value", json.kind()))
+                .wrong(field, format!("{} is not a value", json.kind()))
                 .expected(VALUES)),
         }
     }

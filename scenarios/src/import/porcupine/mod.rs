@@ -99,7 +99,9 @@ impl Reader {
 
     pub(super) fn take(&mut self, text: &str, origin: Origin) -> Result<(), Problem> {
         let Json::Object(object) = Json::parse(text)? else {
-            return Err(Problem::new(0..text.len(), "this is no operation").expected("an object"));
+            return Err(
+                Problem::new(0..text.len(), "this is not an operation").expected("an object")
+            );
         };
         let operation = Form { text, object }.operation(origin)?;
         self.operations.push(operation);

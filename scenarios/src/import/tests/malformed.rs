@@ -33,7 +33,7 @@ fn something_that_is_no_history() {
         "<html>",
         "\n\n  3",
     ] {
-        assert!(bad(text).2.contains("this is no history"), "{text:?}");
+        assert!(bad(text).2.contains("this is not a history"), "{text:?}");
     }
     assert_eq!(bad("\n\n  3").0, 3);
 }
@@ -136,14 +136,14 @@ fn values_of_the_wrong_shape() {
     for (f, value, expected) in [
         ("write", "null", "what is written"),
         ("write", "1.5", "whole number"),
-        ("write", "{\"a\":1}", "an object is no value"),
+        ("write", "{\"a\":1}", "an object is not a value"),
         ("write", "18446744073709551615", "64 bits"),
         ("cas", "3", "[expected, new]"),
         ("cas", "[1,2,3]", "[expected, new]"),
         ("cas", "[1,null]", "[expected, new]"),
         ("add", "\"a\"", "whole number"),
         ("enqueue", "null", "the element"),
-        ("append", "[1.5]", "a list is no value"),
+        ("append", "[1.5]", "a list is not a value"),
     ] {
         let line = format!(r#"{{"process":1,"type":"invoke","f":"{f}","value":{value}}}"#);
         let (column, told) = bad_second(&line);
@@ -241,7 +241,7 @@ fn an_end_that_is_not_of_the_open_operation() {
         (
             r#"{"process":0,"type":"ok","value":2}"#,
             34,
-            "another than on line 1",
+            "differs from line 1",
         ),
         (
             r#"{"process":0,"type":"ok","key":7}"#,
@@ -280,7 +280,7 @@ fn edn_that_is_cut_off_or_no_edn() {
     let first = "{:process 0 :type :invoke :f :read}\n";
     for (text, line, column, expected) in [
         ("  {:process 1 :type\n", 2, 3, "cut off"),
-        ("[", 2, 1, "stands where an operation"),
+        ("[", 2, 1, "appears where an operation"),
         ("{:process 1 :type}\n", 2, 1, "has no value"),
         ("{:process 1 :type :ok :f {]}\n", 2, 27, "closes nothing"),
         ("{:process [1] :type :ok :f :read}\n", 2, 11, "a vector"),
@@ -295,13 +295,13 @@ fn edn_that_is_cut_off_or_no_edn() {
             "{:process 1 :type :invoke :f :write :value {:a 1}}\n",
             2,
             44,
-            "a map is no value",
+            "a map is not a value",
         ),
         (
             "{:process 1 :type :invoke :f :write :value :}\n",
             2,
             44,
-            "no EDN",
+            "not EDN",
         ),
         (
             "{:process 1 :type :invoke :f :write :value 1 :value 2}\n",
@@ -309,7 +309,7 @@ fn edn_that_is_cut_off_or_no_edn() {
             46,
             "given twice",
         ),
-        ("x", 2, 1, "stands where an operation"),
+        ("x", 2, 1, "appears where an operation"),
     ] {
         let (at, from, told) = bad(&format!("{first}{text}"));
         if text == "[" {
@@ -338,7 +338,7 @@ fn operations_of_porcupine_that_are_wrong() {
         (r#""input":"read","call":5,"return":4"#, "returns before"),
         (
             r#""input":{"op":1},"call":5,"return":6"#,
-            "hangs on the model",
+            "depends on the model",
         ),
         (
             r#""input":{"key":"x"},"call":5,"return":6"#,

@@ -235,10 +235,10 @@ impl Told<'_> {
             without.messages.remove(index);
             let what = self.message(&it.message);
             let fate = match it.fate {
-                MessageFate::Delay(by) => format!("Did {what} not take {by}"),
-                MessageFate::Lose => format!("Were {what} not lost"),
-                MessageFate::HoldUntil(at) => format!("Were {what} not held until {at}"),
-                MessageFate::Duplicate(_) => format!("Did {what} not come twice"),
+                MessageFate::Delay(by) => format!("If {what} did not take {by}"),
+                MessageFate::Lose => format!("If {what} were not lost"),
+                MessageFate::HoldUntil(at) => format!("If {what} were not held until {at}"),
+                MessageFate::Duplicate(_) => format!("If {what} did not arrive twice"),
             };
             self.holds(&without).then(|| Reason {
                 about: format!("message {}", index + 1),
@@ -276,7 +276,7 @@ impl Told<'_> {
             .flatten()
             .collect();
             if !when.is_empty() {
-                text.push_str(&format!("; so it would {}", when.join(", or ")));
+                text.push_str(&format!("; it would also hold {}", when.join(", or ")));
             }
             Some(Reason {
                 about: format!("fault {}", index + 1),
@@ -325,7 +325,7 @@ impl Told<'_> {
             self.holds(&without).then(|| Reason {
                 about: format!("link {}", index + 1),
                 text: format!(
-                    "Were the link from {} to {} like any other ({} in the place of {}), {} would hold.",
+                    "If the link from {} to {} were like the others ({} instead of {}), {} would hold.",
                     names(&rule.from),
                     names(&rule.to),
                     self.scenario.network.default.delay,
@@ -345,7 +345,7 @@ impl Told<'_> {
             self.holds(&without).then(|| Reason {
                 about: format!("node {name}"),
                 text: format!(
-                    "With the {what} of {name} as by default, {} would hold.",
+                    "With the default {what} for {name}, {} would hold.",
                     self.goal.asked.label()
                 ),
                 part: None,

@@ -127,7 +127,8 @@ pub enum ShrinkError {
     Ended,
     /// Written down step by step, the run does not violate the check: it hangs on something that no file can say.
     #[error(
-        "the run violates {0}, but not when it is written down step by step: it hangs on something that a scenario file can't say"
+        "the run violates {0}, but not when it is written down step by step: it depends on something that a scenario \
+         file can't express"
     )]
     NotWrittenDown(String),
 }
@@ -259,7 +260,7 @@ fn size(scenario: &Scenario) -> Size {
 /// What the shrunk scenario is called. What it expects stands in it already.
 fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: Asked) {
     let label = asked.label();
-    scenario.title = format!("{label} falls: shrunk from {name}, seed {}", seed.0);
+    scenario.title = format!("{label} is violated: shrunk from {name}, seed {}", seed.0);
     scenario.chapter.clear();
     scenario.teaches.clear();
     scenario.try_next.clear();

@@ -8,7 +8,8 @@ use super::{Reason, Shrunk, Size};
 use crate::file::{Comments, write_with};
 
 /// What is said of a result where the search was ended.
-const NOT_LEAST: &str = "This is the smallest so far, and not yet the least: the search was ended.";
+const NOT_LEAST: &str =
+    "This is the smallest so far, and may not be minimal: the search was stopped.";
 
 /// The version of the JSON form.
 const SCHEMA: u32 = 1;
@@ -63,9 +64,12 @@ impl Shrunk {
             head.push(NOT_LEAST.to_owned());
         }
         head.push(match self.falls_under_any_seed {
-            true => "It falls under any seed.".to_owned(),
+            true => "The violation occurs with any seed.".to_owned(),
             false if !self.is_least => format!("Run it with --seed {}.", self.seed.0),
-            false => format!("It hangs on chance: run it with --seed {}.", self.seed.0),
+            false => format!(
+                "It depends on the seed: run it with --seed {}.",
+                self.seed.0
+            ),
         });
         let about_nodes = self.reasons.iter().filter(|it| it.part.is_none());
         head.extend(about_nodes.map(|it| it.text.clone()));
@@ -80,7 +84,7 @@ impl Shrunk {
         let mut out = String::new();
         let mut line = |text: &str| writeln!(out, "{text}").expect("a string takes all");
         line(&format!(
-            "{} falls: {}.",
+            "{} is violated: {}.",
             self.label(),
             self.verdict.summary
         ));
@@ -90,7 +94,7 @@ impl Shrunk {
         }
         line("");
         if !self.reasons.is_empty() {
-            line("Why (each sentence was seen to be true in a run of its own):");
+            line("Why (each statement was confirmed by a separate run):");
             for reason in &self.reasons {
                 line(&format!("  {}: {}", reason.about, reason.text));
             }
@@ -106,7 +110,7 @@ impl Shrunk {
         } else if !self.falls_under_any_seed {
             let seed = self.seed.0;
             line(&format!(
-                "What is left hangs on chance: run it with --seed {seed}."
+                "The result depends on the seed: run it with --seed {seed}."
             ));
         }
         out
@@ -144,7 +148,12 @@ impl Shrunk {
         }
         write!(told, ", {} nodes {}", before.nodes, after.nodes).expect("a string");
         if after.messages > 0 {
-            write!(told, "; {} messages are told apart", after.messages).expect("a string");
+            write!(
+                told,
+                "; {} messages are scheduled explicitly",
+                after.messages
+            )
+            .expect("a string");
         }
         told
     }

@@ -69,7 +69,7 @@ pub(super) fn of_segments(segments: &[SegmentView]) -> BarsView {
     BarsView {
         legend: vec![
             (PartKind::Live, "live"),
-            (PartKind::Busy, "live, in work"),
+            (PartKind::Busy, "live, merging"),
             (PartKind::Mark, "tombstones"),
             (PartKind::Dead, "dead (replaced or deleted)"),
         ],
@@ -132,11 +132,11 @@ pub(super) fn of_lsm(shape: &LsmShape, key_words: KeyWords) -> BarsView {
     BarsView {
         legend: vec![
             (PartKind::Live, "table with its number"),
-            (PartKind::Busy, "in work"),
+            (PartKind::Busy, "in progress"),
             (PartKind::Mark, "in memory"),
         ],
         scale: match axis.words(key_words) {
-            Some(words) => format!("tables stand where their keys do, {words}"),
+            Some(words) => format!("tables are placed by key range, {words}"),
             None => "there is no table yet".to_owned(),
         },
         rows: memtables.chain(levels).collect(),

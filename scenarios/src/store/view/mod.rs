@@ -200,12 +200,12 @@ fn segment_facts(
     );
     if let Some(keys) = stats.keys.filter(|&keys| keys > 0) {
         let each = stats.memory_bytes / keys;
-        let text = format!("in memory, {each} bytes a key, so a get reads once");
+        let text = format!("in memory, {each} bytes per key, so a get reads once");
         facts.tell("directory", 3, text);
     }
     if kept_for_snapshots > 0 {
         let kept = count(kept_for_snapshots, "merged file");
-        facts.tell("snapshots", 4, format!("{kept} wait for snapshots to go"));
+        facts.tell("snapshots", 4, format!("{kept} kept for open snapshots"));
     }
 }
 
@@ -236,7 +236,7 @@ fn lsm_facts(facts: &mut Facts, shape: &LsmShape) {
             "cache",
             3,
             format!(
-                "had the block {hits} looks; {} of {} held",
+                "hit in {hits} lookups; {} of {} held",
                 bytes(shape.cache_held_bytes),
                 bytes(shape.cache_bytes)
             ),
@@ -245,11 +245,11 @@ fn lsm_facts(facts: &mut Facts, shape: &LsmShape) {
     if shape.filter_asked > 0 {
         let absent = shape.filter_denied + shape.filter_misled;
         let misled = share(shape.filter_misled, absent).map_or(String::new(), |misled| {
-            format!("; of absent keys they let {misled} through")
+            format!("; false positives: {misled}")
         });
         let denied = shape.filter_denied;
         let asked = shape.filter_asked;
-        let text = format!("Bloom filters spared {denied} of {asked} looks into tables{misled}");
+        let text = format!("Bloom filters avoided {denied} of {asked} table lookups{misled}");
         facts.tell("filters", 3, text);
     }
     facts.tell("policy", 4, policy(shape));
@@ -283,10 +283,12 @@ fn lsm_done(shape: &LsmShape) -> String {
 fn policy(shape: &LsmShape) -> String {
     match shape.policy {
         "levelled" => {
-            "levelled compaction: what is over its limit is merged into the next level".to_owned()
+            "levelled compaction: a level over its limit is merged into the next".to_owned()
         }
-        "size-tiered" => "size-tiered compaction: runs of like size are merged into one".to_owned(),
-        _ => "no compaction: every flush adds a run that reads must look into".to_owned(),
+        "size-tiered" => {
+            "size-tiered compaction: runs of similar size are merged into one".to_owned()
+        }
+        _ => "no compaction: every flush adds a run that reads must check".to_owned(),
     }
 }
 
@@ -300,7 +302,7 @@ fn tree_facts(facts: &mut Facts, shape: &TreeShape) {
     }
     let pool = &shape.pool;
     let found = share(pool.hits, pool.hits + pool.misses)
-        .map_or(String::new(), |hits| format!("; had the page {hits} looks"));
+        .map_or(String::new(), |hits| format!("; hit in {hits} lookups"));
     facts.tell(
         "pool",
         2,
@@ -311,8 +313,8 @@ fn tree_facts(facts: &mut Facts, shape: &TreeShape) {
     );
     if let Some(log) = log {
         let images = match log.full_page_images {
-            true => "the first change of a page after a checkpoint logs all of it",
-            false => "no full-page images: a torn page can't be mended",
+            true => "the first change to a page after a checkpoint logs the full page",
+            false => "no full-page images: a torn page can't be repaired",
         };
         facts.tell(
             "redo log",
@@ -326,7 +328,7 @@ fn tree_facts(facts: &mut Facts, shape: &TreeShape) {
             ),
         );
     } else {
-        let text = "a sync writes new pages, then the meta page that says which root holds";
+        let text = "a sync writes new pages, then the meta page that points to the new root";
         facts.tell("no log", 4, format!("{text}; number {}", shape.meta_number));
     }
     if !shape.snapshots.is_empty() {

@@ -23,26 +23,26 @@ pub const EXAMPLES: &str = "Examples:
 /// Which store, and how it is opened.
 #[derive(Args, Debug)]
 pub struct Options {
-    /// The storage engine of a new store; an existing store knows its own
+    /// The storage engine for a new store; an existing store records its own
     #[arg(long, global = true, value_name = "ENGINE", help = engines_help())]
     pub engine: Option<String>,
-    /// The store's directory; put and load make it. Only simulate needs none
+    /// The store's directory, which put and load create; required except for simulate
     #[arg(long, global = true, value_name = "DIR")]
     pub dir: Option<PathBuf>,
     /// When writes become durable
     #[arg(long, global = true, value_enum, default_value_t)]
     pub durability: Durability,
-    /// Put what can be read of a damaged store in its place, and keep the damaged one beside it
+    /// Replace a damaged store with its readable rows, and keep the damaged files next to it
     #[arg(long, global = true)]
     pub salvage: bool,
-    /// Keys and values are bytes, in hexadecimal digits
+    /// Read and print keys and values in hexadecimal
     #[arg(long, global = true)]
     pub hex: bool,
 }
 
 fn engines_help() -> String {
     let engines = store::engines().join(", ");
-    format!("The storage engine of a new store: {engines}; an existing store knows its own")
+    format!("The storage engine for a new store: {engines}; an existing store records its own")
 }
 
 /// When the writes of a store become durable.
@@ -50,10 +50,10 @@ fn engines_help() -> String {
 pub enum Durability {
     /// Before each write returns
     EachWrite,
-    /// At the end of each command, and after each thousand rows of a load
+    /// At the end of each command, and every thousand rows during a load
     #[default]
     Group,
-    /// When the operating system happens to write them
+    /// Whenever the operating system flushes them
     Never,
 }
 
@@ -70,7 +70,7 @@ impl From<Durability> for store::Durability {
 /// How to print what is found.
 #[derive(Args, Clone, Copy, Debug)]
 pub struct Told {
-    /// For people or for programs
+    /// The output format
     #[arg(long, value_enum, default_value_t)]
     pub format: Format,
 }
@@ -86,7 +86,7 @@ pub enum Command {
         /// The value
         #[arg(allow_hyphen_values = true, required_unless_present = "file")]
         value: Option<String>,
-        /// Take the value from a file, byte by byte; - is standard input
+        /// Read the value verbatim from a file; - is standard input
         #[arg(long, value_name = "FILE", conflicts_with = "value")]
         file: Option<PathBuf>,
         /// How to print it
@@ -101,7 +101,7 @@ pub enum Command {
         #[command(flatten)]
         told: Told,
     },
-    /// Remove a key, or all keys of a range
+    /// Delete a key or a range of keys
     Delete {
         /// The key
         #[arg(required_unless_present_any = ["from", "to", "prefix"], conflicts_with_all = ["from", "to", "prefix"])]
@@ -122,43 +122,43 @@ pub enum Command {
         #[command(flatten)]
         told: Told,
     },
-    /// Print rows in order of keys
+    /// Print rows in key order
     Scan {
         /// Which rows
         #[command(flatten)]
         range: KeyRange,
-        /// How to print them
+        /// The output format
         #[arg(long, value_enum, default_value_t)]
         format: RowsFormat,
-        /// At most so many rows
+        /// Print at most this many rows
         #[arg(long, value_name = "N")]
         limit: Option<usize>,
-        /// From the largest key down
+        /// Scan in descending key order
         #[arg(long)]
         reverse: bool,
     },
     /// Load rows from JSON Lines of {"key": …, "value": …}, or from CSV with the header key,value
     Load {
-        /// The file, which is checked to its end first; - is standard input
+        /// The file, which is validated in full before loading; - is standard input
         #[arg(value_name = "FILE.jsonl|FILE.csv")]
         file: PathBuf,
-        /// What the file is; found out unless given
+        /// The format of the file (default: detected)
         #[arg(long, value_enum)]
         input_format: Option<InputFormat>,
-        /// Print how many rows are durable, each time that some more are
+        /// Print the number of durable rows whenever it increases
         #[arg(long)]
         acknowledge: bool,
         /// How to print it
         #[command(flatten)]
         told: Told,
     },
-    /// Print how large the store is, and what it costs
+    /// Print the store's size and resource usage
     Stats {
         /// How to print it
         #[command(flatten)]
         told: Told,
     },
-    /// Print what the store is made of, or draw it
+    /// Print or draw the store's internal structure
     Inspect {
         /// How to print it
         #[command(flatten)]
@@ -167,7 +167,7 @@ pub enum Command {
         #[command(flatten)]
         picture: Picture,
     },
-    /// Read and check everything
+    /// Read the whole store and check its integrity
     Verify {
         /// How to print it
         #[command(flatten)]
@@ -179,13 +179,13 @@ pub enum Command {
         #[command(flatten)]
         told: Told,
     },
-    /// Do all the background work that there can be, such as merging
+    /// Run all possible background work, such as merges
     Compact {
         /// How to print it
         #[command(flatten)]
         told: Told,
     },
-    /// Copy the store to a new directory, also while a load writes to it
+    /// Copy the store to a new directory, even while a load is writing to it
     Backup {
         /// The new directory
         #[arg(value_name = "NEW")]
@@ -194,7 +194,7 @@ pub enum Command {
         #[command(flatten)]
         told: Told,
     },
-    /// Write what can be read of a damaged store to a new directory, and say what is lost
+    /// Copy the readable rows of a damaged store to a new directory, and report what is lost
     Salvage {
         /// The new directory
         #[arg(value_name = "NEW")]
@@ -203,19 +203,19 @@ pub enum Command {
         #[command(flatten)]
         told: Told,
     },
-    /// Open every state that a loss of power may leave of histories in an empty directory, and check each
+    /// Run random operations in an empty directory, and check recovery from the states that a power failure could leave
     Crash {
         /// What to try
         #[command(flatten)]
         options: CrashOptions,
     },
-    /// Measure workloads, each on a new store in an empty directory
+    /// Benchmark workloads, each on a new store in an empty directory
     Bench {
         /// What to measure
         #[command(flatten)]
         options: BenchArguments,
     },
-    /// Compare compaction policies of the LSM tree on virtual writes, without a store
+    /// Compare LSM compaction policies on simulated writes, without a store
     Simulate {
         /// What to simulate
         #[command(flatten)]
@@ -248,7 +248,7 @@ pub struct KeyRange {
     /// The largest key, exclusive
     #[arg(long, value_name = "KEY")]
     pub to: Option<String>,
-    /// Keys that begin with this
+    /// Only keys with this prefix
     #[arg(long, value_name = "TEXT", conflicts_with_all = ["from", "to"])]
     pub prefix: Option<String>,
 }
@@ -256,7 +256,7 @@ pub struct KeyRange {
 /// How rows are printed.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum RowsFormat {
-    /// JSON Lines; what is no text stands there in hexadecimal digits, as key_hex or value_hex
+    /// JSON Lines; binary data is written in hexadecimal, as key_hex or value_hex
     #[default]
     #[value(alias = "jsonl", alias = "text")]
     Json,
@@ -280,13 +280,13 @@ pub struct Picture {
 /// How much to try.
 #[derive(Args, Clone, Debug)]
 pub struct CrashOptions {
-    /// Crash images to open, at least
+    /// The minimum number of crash images to check
     #[arg(long, value_name = "N", default_value_t = 10_000, value_parser = value_parser!(u64).range(1..))]
     pub images: u64,
-    /// Steps of each history: writes, syncs, background work
+    /// The number of steps (writes, syncs, background work) in each history
     #[arg(long, value_name = "N", default_value_t = 40, value_parser = parse_steps)]
     pub steps: usize,
-    /// Let syncs promise and not keep it: then lost writes must be found, and status 1 is right
+    /// Make syncs lie, as a self-test: the command should find lost writes and exit with status 1
     #[arg(long)]
     pub lying_syncs: bool,
     /// The seed of the first history
@@ -308,25 +308,25 @@ fn parse_steps(text: &str) -> Result<usize, String> {
 /// What to measure, and how large it is.
 #[derive(Args, Clone, Debug)]
 pub struct BenchArguments {
-    /// The workloads, in this order; all of them unless given
+    /// The workloads to run, in order (default: all)
     #[arg(long, value_name = "NAME", value_delimiter = ',', value_parser = workload_parser())]
     pub workload: Vec<String>,
-    /// Keys that there are
+    /// The number of distinct keys
     #[arg(long, value_name = "N", default_value_t = 100_000, value_parser = value_parser!(u64).range(1..=1_000_000_000))]
     pub keys: u64,
-    /// Operations of each workload; as many as there are keys unless given
+    /// The number of operations per workload (default: the number of keys)
     #[arg(long, value_name = "N", value_parser = value_parser!(u64).range(1..))]
     pub operations: Option<u64>,
-    /// The longest time for the operations of each workload
+    /// The time limit for each workload's operations
     #[arg(long, value_name = "SECONDS", default_value_t = 10, value_parser = value_parser!(u64).range(1..))]
     pub seconds: u64,
-    /// Bytes of a value
+    /// The size of a value in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 100, value_parser = parse_value_bytes)]
     pub value_bytes: usize,
-    /// Writes that are given to the engine at once
+    /// The number of writes per batch
     #[arg(long, value_name = "N", default_value_t = 1, value_parser = parse_batch)]
     pub batch: usize,
-    /// Writes that are made durable at once, with --durability group
+    /// The number of writes per sync, with --durability group
     #[arg(long, value_name = "N", default_value_t = 1000, value_parser = value_parser!(u64).range(1..))]
     pub sync_every: u64,
     /// What keys and values grow from
@@ -359,7 +359,7 @@ fn parse_batch(text: &str) -> Result<usize, String> {
 /// Which policies to simulate, and under which writes.
 #[derive(Args, Clone, Debug)]
 pub struct SimulateOptions {
-    /// The policies, side by side
+    /// The policies to compare
     #[arg(
         long,
         value_enum,
@@ -367,31 +367,31 @@ pub struct SimulateOptions {
         default_value = "levelled,size-tiered"
     )]
     pub policy: Vec<PolicyName>,
-    /// Writes to make
+    /// The number of writes
     #[arg(long, value_name = "N", default_value_t = 1_000_000, value_parser = value_parser!(u64).range(1..=1_000_000_000))]
     pub writes: u64,
-    /// Keys that there are
+    /// The number of distinct keys
     #[arg(long, value_name = "N", default_value_t = 200_000, value_parser = value_parser!(u64).range(1..=20_000_000))]
     pub keys: u64,
-    /// Which of them are written
+    /// How keys are chosen
     #[arg(long, value_enum, default_value_t)]
     pub pattern: WritePattern,
-    /// Of a thousand writes, so many delete
+    /// The number of deletes per thousand writes
     #[arg(long, value_name = "N", default_value_t = 0, value_parser = value_parser!(u32).range(0..=1000))]
     pub deletes_per_mille: u32,
-    /// Bytes of a key with its value
+    /// The size of a key and its value in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 116, value_parser = value_parser!(u64).range(1..=1 << 24))]
     pub entry_bytes: u64,
-    /// Bytes of a memtable, and of a table
+    /// The size of a memtable, and of a table, in bytes
     #[arg(long, value_name = "BYTES", default_value_t = 1 << 20, value_parser = value_parser!(u64).range(1..=1 << 32))]
     pub memtable_bytes: u64,
-    /// Levelled: how many times as large as the one before each level is
+    /// Levelled: the size ratio between consecutive levels
     #[arg(long, value_name = "N", default_value_t = 10, value_parser = value_parser!(u64).range(2..=1000))]
     pub growth: u64,
-    /// Levelled: runs of level 0 that are merged into level 1; size-tiered: runs of one size that are merged
+    /// The number of runs that triggers a merge: in level 0 (levelled), or of similar size (size-tiered)
     #[arg(long, value_name = "N", default_value_t = 4, value_parser = parse_runs)]
     pub runs: usize,
-    /// Bytes that background work can read and write while users write a hundred
+    /// The bytes that background work may read and write per 100 bytes that users write
     #[arg(long, value_name = "PERCENT", default_value_t = 4000, value_parser = value_parser!(u64).range(1..=1_000_000))]
     pub background_percent: u64,
     /// Which run of the dice
@@ -413,7 +413,7 @@ fn parse_runs(text: &str) -> Result<usize, String> {
 /// A compaction policy.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, ValueEnum)]
 pub enum PolicyName {
-    /// One run in each level, each some times as large as the one before: few runs, little space, many rewrites
+    /// One run per level, each several times larger than the last: few runs, little space, many rewrites
     Levelled,
     /// Runs of about the same size are merged: few rewrites, more runs, more space
     SizeTiered,
@@ -424,10 +424,10 @@ pub enum PolicyName {
 /// Which keys are written.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, ValueEnum)]
 pub enum WritePattern {
-    /// Each key as likely as the others
+    /// All keys are equally likely
     #[default]
     Uniform,
-    /// One after the other, and from the first again
+    /// Keys in order, wrapping around at the end
     Sequential,
     /// Four writes in five go to a fifth of the keys
     Skewed,

@@ -70,7 +70,7 @@ fn ask(dir: &Path, into: &Path) -> anyhow::Result<()> {
     let making = request.with_extension("new");
     let into = into
         .to_str()
-        .context("the name of the new directory is no text")?;
+        .context("the name of the new directory is not valid text")?;
     fs::write(&making, into)?;
     Ok(fs::rename(making, request)?)
 }

@@ -313,7 +313,7 @@ impl Request<'_> {
             return absent(key, json!({ "key": key, "value": null }), told);
         };
         let text = spell(&value, self.spelling);
-        let text = text.context("the value is no text; --hex prints it as digits")?;
+        let text = text.context("the value is not text; --hex prints it as digits")?;
         say(
             told,
             &format!("{text}\n"),

@@ -76,7 +76,9 @@ pub(super) fn mend(dir: &Path, opening: &Opening) -> anyhow::Result<()> {
 /// A name beside the directory that nothing has yet.
 fn beside(dir: &Path, what: &str) -> anyhow::Result<PathBuf> {
     let name = dir.file_name().ok_or_else(|| {
-        anyhow!("nothing can stand beside this directory; `salvage NEW` writes to another one")
+        anyhow!(
+            "nothing can be created next to this directory; `salvage NEW` writes to another one"
+        )
     })?;
     let named = |number: usize| {
         let mut name = name.to_owned();

@@ -26,7 +26,7 @@ pub(super) struct LineFile {
 /// When it exists and may not be replaced, or can't be written.
 pub(super) fn create(path: &Path, header: &Header, replace: bool) -> anyhow::Result<LineFile> {
     if path.exists() && !path.is_file() {
-        bail!("{} is no plain file", path.display());
+        bail!("{} is not a regular file", path.display());
     }
     let mut options = File::options();
     options.read(true).write(true);
@@ -37,7 +37,7 @@ pub(super) fn create(path: &Path, header: &Header, replace: bool) -> anyhow::Res
     let told = || format!("can't write {}", path.display());
     let file = match options.open(path) {
         Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => bail!(
-            "{} exists; --resume goes on with it, --force replaces it",
+            "{} exists; --resume continues it, --force replaces it",
             path.display()
         ),
         opened => opened.with_context(told)?,
@@ -73,9 +73,9 @@ pub(super) fn resume(
         return Ok(begun(create(path, header, false)?));
     }
     if !path.is_file() {
-        bail!("{} is no plain file", path.display());
+        bail!("{} is not a regular file", path.display());
     }
-    let told = || format!("can't go on with {}", path.display());
+    let told = || format!("can't resume {}", path.display());
     let file = File::options().read(true).write(true).open(path);
     let mut file = LineFile::locked(file.with_context(told)?, path)?;
     let mut lines = Lines::new(path, file.file.try_clone().with_context(told)?);

@@ -76,7 +76,7 @@ fn copy(
             number = raw.number;
             if !raw.is_whole {
                 bail!(
-                    "{}:{number}: the file ends in the middle of a line: go on with it by --resume",
+                    "{}:{number}: the file ends in the middle of a line: continue it with --resume",
                     part.name
                 );
             }

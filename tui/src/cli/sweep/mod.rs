@@ -50,7 +50,7 @@ pub(super) enum Existing {
 /// Sweeps, and prints what it found.
 pub(super) fn sweep(request: &Request) -> anyhow::Result<Exit> {
     if request.out.is_none() && request.existing != Existing::Keep {
-        bail!("--resume and --force are about a file: name it by --out");
+        bail!("--resume and --force need a file: name it with --out");
     }
     let source = Source::find(&request.scenario)?;
     let name = source.name();
@@ -135,8 +135,7 @@ fn begin(
         let seed = reader.next_seed() - 1;
         if sweep::run(seed, open, Repeat::Once).line.to_json() != text {
             bail!(
-                "{}:{number}: seed {seed} gives another line now than it gave then: the program has changed; \
-                 --force begins anew",
+                "{}:{number}: seed {seed} no longer gives the recorded result: the program has changed; --force starts over",
                 path.display()
             );
         }

@@ -69,7 +69,7 @@ const NARROW: usize = 70;
 const WIDE: usize = 92;
 
 /// What amplification counts.
-const UNIT: &str = "bytes of disk for each byte of users";
+const UNIT: &str = "disk bytes per byte of user data";
 
 /// What a structure shows beyond its first lines comes before facts of this rank, and after those of a lower one.
 const SHAPE_RANK: u8 = 2;
@@ -79,7 +79,7 @@ fn draw_store(model: &Model, store: &StorageView, area: Rect, frame: &mut Frame<
     put(frame, area, 0, &heading(model, store, width));
     let Some(inside) = &store.inside else {
         let down =
-            "It does not run. Its memory is gone; what its disk holds shows when it boots again.";
+            "This node is down. Its memory is lost; its disk contents appear when it restarts.";
         for (row, line) in text::wrap(down, width).into_iter().enumerate() {
             put(frame, area, row as u16 + 1, &Line::from(line));
         }

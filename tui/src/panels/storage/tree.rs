@@ -23,8 +23,8 @@ pub(super) fn lines(tree: &TreeView) -> (usize, usize) {
 }
 
 pub(super) fn legend(model: &Model, width: usize) -> Vec<Line<'static>> {
-    let words = "a block is a page, as high as it is full; ▲ the last operation looked there, * dirty: \
-                 newer than in the file, ? not in memory";
+    let words = "each block is a page, its height shows how full; ▲ visited by the last operation, * dirty: newer than \
+                 in the file, ? not in memory";
     labelled(model, "legend", words, Tint::Dim, width)
 }
 
@@ -166,7 +166,7 @@ fn fills(model: &Model, tree: &TreeView, width: usize) -> Line<'static> {
         .iter()
         .map(|count| bars::cell(*count, most, 0, 1))
         .collect();
-    let rest = " 100 %, the height is how many leaves are so full";
+    let rest = " 100 %, bar height is the number of leaves";
     Line::from(vec![
         Span::styled(text::left("leaf fill", LABEL), model.theme.style(Tint::Dim)),
         Span::raw("0 % "),

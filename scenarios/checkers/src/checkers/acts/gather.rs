@@ -111,7 +111,7 @@ fn all_choices(history: &History, ambiguous: &[OperationId], proofs: &[Witness])
     operations.dedup();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     story.push(format!(
-        "Whichever updates the reads with several explanations found: {}",
+        "Whichever updates the ambiguous reads saw: {}",
         last.story.last().map_or("", String::as_str)
     ));
     Witness::new(history, operations, last.at, last.summary.clone(), story)
@@ -152,7 +152,7 @@ fn gather<'a>(question: &'a Question<'a>, objects: Objects) -> Result<Gathered<'
             Function::Append(_) if objects == Objects::RegistersAndLists => {}
             other => {
                 return Err(format!(
-                    "{} is no function of a register, and this guarantee is defined by what reads of registers name",
+                    "{} is not a register operation, and this guarantee is defined for registers",
                     other.name()
                 ));
             }
@@ -251,7 +251,7 @@ impl Gathered<'_> {
             return Ok(false);
         };
         if initial.is_some_and(|value| !is_empty(value)) {
-            return Err("keys that are appended to hold something at first".to_owned());
+            return Err("keys that are appended to have an initial value".to_owned());
         }
         if value.is_none() && self.question.setting.null_read == NullRead::Any {
             return Ok(true);
@@ -261,7 +261,7 @@ impl Gathered<'_> {
                 self.lists.insert(operation.id, elements);
             }
             Found::Nobody if !is_given => {
-                return Err("nobody knows what keys held before they were appended to".to_owned());
+                return Err("the initial values of the appended keys are unknown".to_owned());
             }
             Found::Nobody => {
                 self.candidates.insert(operation.id, Vec::new());
@@ -279,8 +279,7 @@ impl Gathered<'_> {
             _ => operation.returned(),
         };
         format!(
-            "{} of {} is what several updates left behind, so that a read does not name its update (and {} such reads), \
-             and {then}",
+            "{} of {} could come from several updates, so a read does not identify its update (and {} such reads), and {then}",
             quote_or_nothing(read),
             object(operation),
             self.ambiguous.len(),

@@ -37,7 +37,7 @@ impl<'a> Appends<'a> {
             let of_key = appends.by_key.entry(key).or_default();
             if of_key.insert(element, operation.id).is_some() {
                 let reason = format!(
-                    "{} is appended to {} twice, so that a read does not name its append",
+                    "{} is appended to {} twice, so a read does not identify its append",
                     quote(element),
                     object(operation)
                 );

@@ -180,7 +180,7 @@ impl Live {
         };
         self.has_measured = true;
         let Some(behind) = self.behind(history, read, after) else {
-            self.unclear = Some("a read is very far behind; the end will tell".to_owned());
+            self.unclear = Some("a read is very far behind; it is checked at the end".to_owned());
             return;
         };
         if is_too_far(&self.terms, &behind) {

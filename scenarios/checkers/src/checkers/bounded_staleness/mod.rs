@@ -114,7 +114,7 @@ fn stale(history: &History, asked: &Terms, behind: &Behind) -> Witness {
         .as_nanos()
         .saturating_sub(behind.time.as_nanos());
     story.push(format!(
-        "{}{more} had taken effect {} before the read began; the promise was at most {bound}: bounded-staleness falls.",
+        "{}{more} had taken effect {} before the read began; the limit is {bound}: bounded-staleness is violated.",
         super::story::capital(&the_update(update)),
         between(seedbed_sim::Instant::from_nanos(effective), read.invoked_at),
     ));

@@ -114,7 +114,7 @@ pub(crate) fn tell_pattern(
         .collect();
     let operations: Vec<OperationId> = others.into_iter().chain([culprit]).collect();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-    story.push(format!("{}: {guarantee} falls.", capital(why)));
+    story.push(format!("{}: {guarantee} is violated.", capital(why)));
     let reader = history.operation(culprit);
     let at = reader
         .completed

@@ -135,12 +135,12 @@ fn discarded(
         }
     };
     story.push(format!(
-        "{} and {} were made at once and both acknowledged; the first was never seen by anybody: no-discarded-conflict falls.",
+        "{} and {} were concurrent and both acknowledged, but no client ever saw the first: no-discarded-conflict is violated.",
         capital(&the_update(update)),
         the_update(winner)
     ));
     let summary = format!(
-        "{}'s acknowledged {} to {} is gone without a trace: {}'s, made at once, was kept",
+        "{}'s acknowledged {} to {} was silently discarded: {}'s concurrent one was kept",
         user(update),
         update.function.name(),
         object(update),

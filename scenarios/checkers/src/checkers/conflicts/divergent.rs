@@ -58,8 +58,8 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     }
     if !conflicts {
         let reason = match kinds.contains(&Kind::Whole) {
-            true => "no updates of one key were made at once".to_owned(),
-            false => nothing_to_judge(history, &kinds, "what a handler made of a conflict"),
+            true => "no key was updated concurrently".to_owned(),
+            false => nothing_to_judge(history, &kinds, "how a handler resolved a conflict"),
         };
         return Ok(Ruling::undecided(reason));
     }
@@ -118,12 +118,12 @@ fn told(
         story.push(holds(question.at, &replica.name, name, Some(value)));
     }
     story.push(
-        "Updates were made at once, replication has come to rest, and neither replica is behind the other: they made \
-         different things of the same updates: no-divergent-handler falls."
+        "The updates were concurrent, replication has settled, and neither replica is behind, so they resolved the same \
+         conflict differently: no-divergent-handler is violated."
             .to_owned(),
     );
     let summary = format!(
-        "{} and {} made different things of the same updates of {}",
+        "{} and {} resolved the same updates of {} differently",
         shorten(&held[0].0.name),
         shorten(&held[1].0.name),
         shorten(name)

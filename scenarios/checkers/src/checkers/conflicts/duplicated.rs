@@ -104,7 +104,7 @@ impl Key<'_> {
                     continue;
                 }
                 let reason = format!(
-                    "{} stands there {times} times, and {}: no-duplicated-effect falls.",
+                    "{} appears {times} times, and {}: no-duplicated-effect is violated.",
                     quote(&element),
                     match self.kind {
                         Kind::Set => "a set holds an element once".to_owned(),
@@ -143,7 +143,7 @@ impl Key<'_> {
             };
             let held = value
                 .as_int()
-                .ok_or_else(|| format!("{value} is no number"))?;
+                .ok_or_else(|| format!("{value} is not a number"))?;
             let began =
                 additions.partition_point(|(it, _)| self.history().invoked(*it) < look.ended);
             let (possible, held) = (sums[began], i128::from(held));
@@ -157,10 +157,10 @@ impl Key<'_> {
             let told = began.saturating_sub(TOLD_MAX);
             let by: Vec<OperationId> = additions[told..began].iter().map(|(it, _)| *it).collect();
             let reason = format!(
-                "All additions that had begun add up to {possible}, and {held} is there: one took effect twice: \
-                 no-duplicated-effect falls."
+                "All attempted additions add up to {possible}, but the value is {held}, so one took effect twice: \
+                 no-duplicated-effect is violated."
             );
-            let summary = format!("{held} is there, of additions of {possible} in all");
+            let summary = format!("the value is {held}, but additions total only {possible}");
             witnesses.push(self.told(&by, look, &summary, reason));
         }
         Ok(())
@@ -187,7 +187,7 @@ impl Key<'_> {
                 .map(|&id| tell(self.history(), id))
                 .collect();
             story.push(format!(
-                "{} was enqueued {}, and dequeued {}: no-duplicated-effect falls.",
+                "{} was enqueued {}, and dequeued {}: no-duplicated-effect is violated.",
                 quote(element),
                 so_often(by.len() as u64),
                 so_often(taken.len() as u64)
@@ -210,7 +210,7 @@ impl Key<'_> {
                 let dequeues = taken.get(&element).into_iter().flatten();
                 let operations: Vec<OperationId> = by.iter().chain(dequeues).copied().collect();
                 let reason = format!(
-                    "{} was enqueued {}, dequeued {}, and is there still: no-duplicated-effect falls.",
+                    "{} was enqueued {}, dequeued {}, and is still queued: no-duplicated-effect is violated.",
                     quote(&element),
                     so_often(by.len() as u64),
                     so_often(before)

@@ -80,7 +80,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     }
     if !judged {
         let reason = match kinds.contains(&Kind::Whole) {
-            true => "nobody wrote what they had read before".to_owned(),
+            true => "no client wrote a key after reading it".to_owned(),
             false => nothing_to_judge(history, &kinds, "read-modify-writes"),
         };
         return Ok(Ruling::undecided(reason));
@@ -281,7 +281,7 @@ fn same_base(history: &History, one: ReadModifyWrite, other: ReadModifyWrite) ->
     );
     let reason = format!(
         "Both updates were made from the same version ({base}) and both were acknowledged, so one has overwritten the \
-         other without having seen it: no-lost-update falls."
+         other without having seen it: no-lost-update is violated."
     );
     let summary = format!(
         "{} and {} both updated {} from the same version, and one update is lost",
@@ -296,8 +296,7 @@ fn same_base(history: &History, one: ReadModifyWrite, other: ReadModifyWrite) ->
 fn overwritten(history: &History, lost: OperationId, by: ReadModifyWrite) -> Witness {
     let (update, writer) = (history.operation(lost), history.operation(by.update));
     let reason = format!(
-        "{} came after what {} was made from, and before it: it was overwritten by somebody who had not seen it: \
-         no-lost-update falls.",
+        "{} came between {} and the version it was based on, so it was overwritten unseen: no-lost-update is violated.",
         capital(&the_update(update)),
         the_update(writer),
     );
@@ -364,7 +363,7 @@ fn of_list(
             let mut story = vec![tell(history, lost.id), tell(history, other)];
             story.push(holds(question.at, &replica.name, &lost.key, look.value));
             story.push(format!(
-                "{} was acknowledged and is not there, though {} is: no-lost-update falls.",
+                "{} was acknowledged and is not there, though {} is: no-lost-update is violated.",
                 capital(&the_update(lost)),
                 the_update(history.operation(other)),
             ));
@@ -419,8 +418,8 @@ fn of_counter(
         let name = &additions[0].key;
         story.push(holds(question.at, &replica.name, name, look.value));
         story.push(format!(
-            "The acknowledged additions add up to {}, and {held} is there: at least one was overwritten: no-lost-update \
-             falls.",
+            "The acknowledged additions add up to {}, but the value is {held}, so at least one was overwritten: \
+             no-lost-update is violated.",
             sum.acknowledged
         ));
         let summary = format!(
@@ -456,11 +455,11 @@ impl Sum {
     /// `Err` where they have both signs, so that one that is missing can't be told from one too many.
     pub(super) fn new(question: &Question<'_>, additions: &[&Operation]) -> Result<Self, String> {
         if question.setting.initial_state == InitialState::Any {
-            return Err("nobody knows what the sum was at first".to_owned());
+            return Err("the initial sum is unknown".to_owned());
         }
         let initial = match &question.setting.initial {
             None => 0,
-            Some(value) => value.as_int().ok_or("the initial value is no number")?,
+            Some(value) => value.as_int().ok_or("the initial value is not a number")?,
         };
         let mut sum = Self {
             acknowledged: i128::from(initial),
@@ -493,7 +492,7 @@ impl Sum {
             None => Ok(0),
             Some(value) => {
                 let number = value.as_int().map(i128::from);
-                number.ok_or_else(|| format!("{value} is no number"))
+                number.ok_or_else(|| format!("{value} is not a number"))
             }
         }
     }

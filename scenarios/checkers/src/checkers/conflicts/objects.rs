@@ -168,7 +168,7 @@ pub(in crate::checkers) fn elements(
                 *counts.entry(Value::from(part)).or_default() += 1;
             }
         }
-        Some(other) => return Err(format!("{other} is no list and no text")),
+        Some(other) => return Err(format!("{other} is neither a list nor a string")),
     }
     Ok(counts)
 }
@@ -194,12 +194,10 @@ fn take_apart<'t>(text: &'t str, known: &BTreeSet<&Value>) -> Result<Vec<&'t str
         }
     }
     match ways[text.len()].0 {
-        0 => return Err("a text holds what nobody appended".to_owned()),
+        0 => return Err("a string contains something that was never appended".to_owned()),
         1 => {}
         _ => {
-            return Err(
-                "a text can be taken apart into what was appended in several ways".to_owned(),
-            );
+            return Err("a string can be split into its appends in several ways".to_owned());
         }
     }
     let (mut found, mut end) = (Vec::new(), text.len());

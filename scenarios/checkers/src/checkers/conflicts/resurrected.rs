@@ -136,7 +136,7 @@ fn told(
         _ => writer.written().map_or_else(String::new, quote),
     };
     story.push(format!(
-        "{} was acknowledged after {}, and nobody wrote {what} again: no-resurrected-delete falls.",
+        "{} was acknowledged after {}, and nobody wrote {what} again: no-resurrected-delete is violated.",
         capital(&the_update(deleter)),
         the_update(writer),
     ));

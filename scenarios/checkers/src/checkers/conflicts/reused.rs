@@ -47,8 +47,7 @@ fn told(question: &Question<'_>, first: OperationId, second: OperationId) -> Wit
         tell(history, first),
         tell(history, second),
         format!(
-            "Both are number {number} of {}: what anybody has written down about the one is now about the other: \
-             no-reused-number falls.",
+            "Both are number {number} of {}, so references to one now point to the other: no-reused-number is violated.",
             object(other)
         ),
     ];

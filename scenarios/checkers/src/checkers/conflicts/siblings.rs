@@ -68,7 +68,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
             };
             story.push(format!("{}  {who} {count} siblings", clock(began_at)));
             story.push(format!(
-                "At most {most} siblings were promised: no-sibling-explosion falls."
+                "At most {most} siblings were promised: no-sibling-explosion is violated."
             ));
             let summary = format!("{who} {count} siblings");
             witnesses.push(Witness::new(history, operations, at, summary, story));
@@ -77,7 +77,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     witnesses.sort_by_key(|witness| witness.at);
     if !looked {
         let reason = match kinds.contains(&Kind::Whole) {
-            true => "nobody looked at what was written".to_owned(),
+            true => "the written values were never read".to_owned(),
             false => nothing_to_judge(history, &kinds, "siblings"),
         };
         return Ok(Ruling::undecided(reason));

@@ -82,8 +82,8 @@ fn two_accepted(history: &History, one: ReadModifyWrite, other: ReadModifyWrite)
         shorten(replica_of(history, it.update).expect("only those with a name are compared"))
     };
     story.push(format!(
-        "{} and {} accepted two updates that were made from the same version, at once: a leader that knew of both would \
-         have refused one: no-split-brain falls.",
+        "{} and {} concurrently accepted two updates of the same version; a single leader would have refused one: \
+         no-split-brain is violated.",
         name(one),
         name(other)
     ));
@@ -206,8 +206,8 @@ fn rules_on(history: &History, read: &Read, missed: OperationId) -> Witness {
     let (here, there) = (name(read.read), name(missed));
     let acknowledged = update.completed.as_ref().expect("it was acknowledged").at;
     story.push(format!(
-        "{} was acknowledged by {there}. {} later {here} accepted {} and then answered without it: both rule: \
-         no-split-brain falls.",
+        "{} was acknowledged by {there}. {} later {here} accepted {} and then answered without it, so both act as \
+         leader: no-split-brain is violated.",
         capital(&the_update(update)),
         capital(&between(acknowledged, own.invoked_at)),
         the_update(own),

@@ -20,10 +20,10 @@ pub(super) fn judge(
     held: &Held<'_>,
 ) -> Result<Option<Wrong>, String> {
     if question.setting.initial_state == InitialState::Any {
-        return Err("nobody knows what was added before the history began".to_owned());
+        return Err("additions made before the history began are unknown".to_owned());
     }
     if question.setting.initial.is_some() && kind != Kind::Counter {
-        return Err("only counters and whole values may hold something at first".to_owned());
+        return Err("only counters and whole values may have an initial value".to_owned());
     }
     if kind == Kind::Counter {
         return counter(question, updates, held);
@@ -124,11 +124,11 @@ fn missing(history: &History, lost: &Operation, held: &Held<'_>) -> Wrong {
     story.push(holds(held.at, held.replica, held.key, held.value));
     let why = match (is_removal, matches!(lost.function, Function::Enqueue(_))) {
         (true, _) => "was acknowledged, and nobody inserted it again",
-        (_, true) => "was acknowledged, and nobody can have got it",
+        (_, true) => "was acknowledged, and no client can have dequeued it",
         _ => "was acknowledged, and nothing can have undone it",
     };
     story.push(format!(
-        "{} {why}: durability falls.",
+        "{} {why}: durability is violated.",
         capital(&the_update(lost))
     ));
     let what = match &lost.function {
@@ -161,7 +161,7 @@ fn counter(
         None => Ok(0),
         Some(value) => {
             let number = value.as_int().map(i128::from);
-            number.ok_or_else(|| format!("{value} is no number"))
+            number.ok_or_else(|| format!("{value} is not a number"))
         }
     };
     let initial = number(question.setting.initial.as_ref())?;
@@ -197,7 +197,7 @@ fn counter(
         false => format!("explain sums from {low} to {high}"),
     };
     story.push(format!(
-        "What was acknowledged, and what may have happened besides, {explained}; {sum} is there: durability falls."
+        "The acknowledged additions and those of unknown outcome {explained}, but the value is {sum}: durability is violated."
     ));
     let summary = format!(
         "{} holds {} = {sum}, and additions {explained}",

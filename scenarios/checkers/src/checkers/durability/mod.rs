@@ -124,7 +124,7 @@ fn promised(mut witness: Witness, level: Level) -> Witness {
         Level::Any => "at least one replica",
     };
     let last = witness.story.len() - 1;
-    let told = format!("It was promised to be on {on}, and too few have it.");
+    let told = format!("It should be on {on}, but too few have it.");
     witness.story.insert(last, told);
     witness
 }
@@ -140,7 +140,7 @@ fn lost_update(
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     story.push(holds(held.at, held.replica, held.key, held.value));
     story.push(format!(
-        "{} was acknowledged, and nothing newer took its place: durability falls.",
+        "{} was acknowledged, and nothing newer took its place: durability is violated.",
         capital(&the_update(update)),
     ));
     let summary = format!(
@@ -168,7 +168,9 @@ fn phantom(
         Some(_) => "whose write was refused",
         None => "which nobody wrote",
     };
-    story.push(format!("{value} is a phantom, {whence}: durability falls."));
+    story.push(format!(
+        "{value} is a phantom, {whence}: durability is violated."
+    ));
     let summary = format!(
         "{} holds {} = {value}, {whence}",
         shorten(held.replica),

@@ -88,7 +88,7 @@ fn phantoms(question: &Question<'_>) -> Vec<Witness> {
         operations.sort_unstable();
         let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
         story.push(format!(
-            "{value} is a phantom, whose write was refused: durability-throughout falls."
+            "{value} is a phantom, whose write was refused: durability-throughout is violated."
         ));
         let summary = format!("{} read {value}, whose write was refused", user(read));
         let at = read.completed.as_ref().expect("the read has ended").at;
@@ -115,7 +115,7 @@ fn absent(question: &Question<'_>, missed: &Operation, read: &Operation) -> Witn
         _ => "seen by others before".to_owned(),
     };
     story.push(format!(
-        "{} was {since} the read began, which does not show it or anything newer: durability-throughout falls.",
+        "{} was {since} the read began, which does not show it or anything newer: durability-throughout is violated.",
         capital(&the_update(missed))
     ));
     let summary = format!(

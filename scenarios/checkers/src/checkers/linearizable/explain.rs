@@ -312,7 +312,7 @@ fn instead(
         return match by {
             Precedence::RealTime => "which no order of the operations explains".to_owned(),
             Precedence::Session => {
-                "which no order of the operations explains that all sessions share".to_owned()
+                "which no order of the operations shared by all sessions explains".to_owned()
             }
         };
     };

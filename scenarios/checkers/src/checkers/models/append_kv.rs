@@ -24,7 +24,7 @@ use crate::checkers::{InitialState, Model, Setting};
 pub(super) const ENTRY: ModelEntry = ModelEntry {
     model: Model::AppendKv,
     name: "append-kv",
-    promise: "A key holds what was written last, and after it what was appended since, in order.",
+    promise: "A key holds the last value written, followed by later appends in order.",
     functions: &["read", "write", "append"],
     machine,
 };

@@ -15,7 +15,7 @@ use crate::checkers::{Model, Setting};
 pub(super) const ENTRY: ModelEntry = ModelEntry {
     model: Model::CasRegister,
     name: "cas-register",
-    promise: "A key holds what was written or swapped in last, and is swapped only where it holds what is expected.",
+    promise: "A register with compare-and-set, which succeeds only if the key holds the expected value.",
     functions: &["read", "write", "delete", "cas"],
     machine,
 };

@@ -14,7 +14,7 @@ use crate::checkers::{InitialState, Model, Setting};
 pub(super) const ENTRY: ModelEntry = ModelEntry {
     model: Model::Counter,
     name: "counter",
-    promise: "A key holds the sum of what was added, each addition once.",
+    promise: "A key holds the sum of all additions, each counted once.",
     functions: &["read", "add"],
     machine,
 };

@@ -13,7 +13,7 @@ use crate::checkers::{InitialState, Model, Setting};
 pub(super) const ENTRY: ModelEntry = ModelEntry {
     model: Model::Lock,
     name: "lock",
-    promise: "A key is held by one session at a time, and released by its holder alone.",
+    promise: "A key is held by one session at a time, and only its holder can release it.",
     functions: &["acquire", "release"],
     machine,
 };

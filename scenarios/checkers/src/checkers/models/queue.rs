@@ -19,7 +19,7 @@ use crate::checkers::{InitialState, Model, Setting};
 pub(super) const ENTRY: ModelEntry = ModelEntry {
     model: Model::Queue,
     name: "queue",
-    promise: "A key hands out what was put in, each element once, the oldest first.",
+    promise: "Each enqueued element is dequeued once, oldest first.",
     functions: &["enqueue", "dequeue"],
     machine,
 };

@@ -13,7 +13,7 @@ use crate::checkers::{InitialState, Model, Setting};
 pub(super) const ENTRY: ModelEntry = ModelEntry {
     model: Model::Register,
     name: "register",
-    promise: "A key holds what was written last.",
+    promise: "A key holds the last value written.",
     functions: &["read", "write", "delete"],
     machine,
 };

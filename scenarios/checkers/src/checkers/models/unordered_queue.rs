@@ -29,7 +29,7 @@ use crate::checkers::{InitialState, Model, Setting};
 pub(super) const ENTRY: ModelEntry = ModelEntry {
     model: Model::UnorderedQueue,
     name: "unordered-queue",
-    promise: "A key hands out what was put in, each element once, in any order.",
+    promise: "Each enqueued element is dequeued once, in any order.",
     functions: &["enqueue", "dequeue"],
     machine,
 };

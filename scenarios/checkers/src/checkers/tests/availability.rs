@@ -153,5 +153,5 @@ fn without_a_bound_it_says_what_there_was() {
         "no bound was given; the longest outage took 5 ms, and 3 operations were not served"
     );
     let nobody = judged(&Sketch::new(), longest(1), &[]);
-    assert_eq!(why(&nobody), "nobody asked for anything");
+    assert_eq!(why(&nobody), "there were no requests");
 }

@@ -62,7 +62,7 @@ fn the_level_says_how_many_replicas_may_lack_an_update() {
     let fell = at_level(&s, &none, Level::Any);
     assert_eq!(fell.label(), "durability (level any)");
     let story = &fell.witness().expect("it falls").story;
-    let promised = "It was promised to be on at least one replica, and too few have it.";
+    let promised = "It should be on at least one replica, but too few have it.";
     assert!(story.iter().any(|line| line == promised), "{story:?}");
     // A phantom is one wherever it is.
     let phantom = [new.clone(), new, Some("nobody's".into())];
@@ -126,7 +126,7 @@ fn an_acknowledged_append_must_be_in_the_list_and_nothing_else() {
         Some(false)
     );
     assert_eq!(judged(&s, &[Some("ab".into())]).holds(), Some(true));
-    assert!(why(&judged(&s, &[Some(Value::Int(3))])).contains("no list"));
+    assert!(why(&judged(&s, &[Some(Value::Int(3))])).contains("neither a list"));
 }
 
 #[test]
@@ -194,7 +194,7 @@ fn keys_that_mix_objects_are_not_judged_and_unsettled_replicas_neither() {
     );
     assert!(why(&verdict).contains("did not settle"));
     let verdict = ask("durability", &s.history, None, &Setting::default());
-    assert!(why(&verdict).contains("nobody looked"));
+    assert!(why(&verdict).contains("final contents"));
 }
 
 #[test]

@@ -165,7 +165,7 @@ impl<'a> Forced<'a> {
             edges,
         } = self;
         if let Err(cycle) = graph.order() {
-            let circle = "no one order of the updates fits";
+            let circle = "no single order of the updates fits";
             found.push(tell_cycle(history, acts, &cycle, circle, guarantee));
         }
         found.sort_by_key(|witness| witness.operations.last().copied());
@@ -209,7 +209,7 @@ impl<'a> Forced<'a> {
             (
                 format!("after {what} was seen"),
                 format!(
-                    "{} had seen {what} before, so that it was visible from then on",
+                    "{} had already seen {what}, so it had to stay visible",
                     user(knower)
                 ),
             )
@@ -217,7 +217,7 @@ impl<'a> Forced<'a> {
             (
                 format!("without {what}, which was their own"),
                 format!(
-                    "{} is the session's own and had ended before the read began, so that it was visible",
+                    "{} came from the same session and ended before the read began, so it had to be visible",
                     the_update(writer)
                 ),
             )

@@ -199,7 +199,7 @@ impl OnlineChecker for Live {
         self.has_withdrawn = true;
         self.withdrawn += 1;
         if self.withdrawn >= WITHDRAWN_MAX {
-            self.give_up("what seems to fall is explained again and again");
+            self.give_up("too many apparent violations turned out to be legal");
         }
     }
 
@@ -209,7 +209,9 @@ impl OnlineChecker for Live {
 
     fn unclear(&self, _: &History) -> Option<Unclear> {
         if let Some(reason) = &self.unclear {
-            return Some(Unclear::Altogether(format!("{reason}; the end will tell")));
+            return Some(Unclear::Altogether(format!(
+                "{reason}; it is checked at the end"
+            )));
         }
         (self.ambiguous > 0).then(|| {
             let reason = "a read that found nothing may have seen any delete; the end will tell";
@@ -316,7 +318,7 @@ impl Live {
                 }
             }
             Function::Delete => self.on_key(history.key_id(operation.id), |key| key.deletes += 1),
-            other => self.give_up(format!("{} is no function of a register", other.name())),
+            other => self.give_up(format!("{} is not a register operation", other.name())),
         }
         *self.update(operation.id) = Update {
             before,
@@ -531,7 +533,7 @@ impl Live {
         match self.order.add(from, to) {
             Ok(()) => {}
             Err(Refused::Circle) => self.has_circle = true,
-            Err(Refused::TooFar) => self.give_up("to go along would cost too much"),
+            Err(Refused::TooFar) => self.give_up("checking during the run would cost too much"),
         }
     }
 

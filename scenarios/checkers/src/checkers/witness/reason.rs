@@ -68,16 +68,13 @@ pub(super) fn why(
         .flatten()
         .collect();
     if !core.is_minimal {
-        lines.push(
-            "Within the budget it is not certain that each of these operations is needed."
-                .to_owned(),
-        );
+        lines.push("The budget ran out, so some of these operations may be irrelevant.".to_owned());
     }
     if words.is_empty() {
         let reason = reason(question, core, format).unwrap_or_else(|| no_order(question, core));
         let (who, answer) = (user(culprit), answer(culprit, format));
         lines.push(capital(&format!(
-            "{who}'s {answer}, yet {reason}{legal}: {guarantee} falls."
+            "{who}'s {answer}, yet {reason}{legal}: {guarantee} is violated."
         )));
     } else if !legal.is_empty() {
         let told = format!("{}'s {}{legal}.", user(culprit), answer(culprit, format));
@@ -192,13 +189,13 @@ fn ended(history: &History, id: OperationId, format: &StoryFormat<'_>) -> String
 fn no_order(question: &Question<'_>, core: &Core) -> String {
     let keeps = match question.setting.order {
         Order::RealTime => "in which each takes effect between its beginning and its end",
-        Order::Session => "that keeps to the order of each session",
+        Order::Session => "that respects each session's order",
     };
     match core.operations.len() {
-        1 => "nothing that may have happened until then explains that".to_owned(),
+        1 => "no earlier or concurrent operation explains that".to_owned(),
         count => format!(
-            "there is no order of these {count} operations {keeps} and that explains all their answers, whatever became \
-             of the others"
+            "there is no order of these {count} operations {keeps} and that explains all their results, whatever the \
+             other operations did"
         ),
     }
 }
@@ -318,7 +315,7 @@ impl Past<'_> {
             {
                 let initial = format.quote_or_nothing(initial);
                 return Some(format!(
-                    "nobody ever wrote {value}, and what was there at first was {initial}"
+                    "nobody ever wrote {value}, and the initial value was {initial}"
                 ));
             }
             return Some(match self.saw {

@@ -43,7 +43,7 @@ fn an_append_that_a_concurrent_one_replaced_is_lost() {
     s.does(1, append("a"));
     s.does(1, append("b"));
     assert_eq!(judged(LOST, &s, &[Some(list(&["a"]))]).holds(), Some(true));
-    assert!(why(&alone(LOST, &s)).contains("nobody looked"));
+    assert!(why(&alone(LOST, &s)).contains("final contents"));
 }
 
 #[test]

@@ -136,7 +136,7 @@ fn histories_without_read_modify_writes_are_not_judged() {
     s.does(0, write("a"));
     assert_eq!(
         why(&alone(LOST, &s)),
-        "nobody wrote what they had read before"
+        "no client wrote a key after reading it"
     );
     s.does(0, write("a"));
     assert!(why(&alone(LOST, &s)).contains("twice"));
@@ -178,7 +178,7 @@ fn of_two_writes_at_once_the_one_that_nobody_ever_sees_was_discarded() {
     assert_eq!(operations(&fell), [a.0, b.0]);
     assert_eq!(
         fell.witness().expect("it falls").summary,
-        "user u1's acknowledged write to x is gone without a trace: user u2's, made at once, was kept"
+        "user u1's acknowledged write to x was silently discarded: user u2's concurrent one was kept"
     );
     let other = judged(DISCARDED, &s, &[Some("a".into())]);
     assert!(
@@ -228,7 +228,7 @@ fn a_third_write_hides_whether_a_conflict_was_discarded_and_a_read_may_show_it()
 fn without_contents_nothing_is_discarded_resurrected_or_divergent() {
     let (s, ..) = at_once();
     for check in [DISCARDED, RESURRECTED, DIVERGENT] {
-        assert!(why(&alone(check, &s)).contains("nobody looked"), "{check}");
+        assert!(why(&alone(check, &s)).contains("final contents"), "{check}");
     }
 }
 
@@ -309,7 +309,7 @@ fn siblings_beyond_the_bound_explode() {
     );
     let mut unread = Sketch::new();
     unread.does(0, write("a"));
-    assert!(why(&alone(SIBLINGS, &unread)).contains("nobody looked"));
+    assert!(why(&alone(SIBLINGS, &unread)).contains("never read"));
 }
 
 #[test]
@@ -337,7 +337,7 @@ fn a_replica_that_is_behind_has_no_divergent_handler() {
     let mut calm = Sketch::new();
     calm.does(0, write("a"));
     calm.does(0, write("b"));
-    assert!(why(&judged(DIVERGENT, &calm, &held)).contains("at once"));
+    assert!(why(&judged(DIVERGENT, &calm, &held)).contains("concurrently"));
 }
 
 /// A random history of one key: sessions read and write; a read shows any value that was written before, or nothing.
