@@ -1,6 +1,23 @@
-//! The world that Seedbed grows from a seed: virtual time, randomness, network, disks, faults and trace.
+//! A deterministic simulator for distributed programs: virtual time, network, disks and faults.
 //!
-//! This crate names no protocol.
+//! ```
+#![doc = include_str!("../examples/ping.rs")]
+//! ```
+//!
+//! A node's program is a [`Process`]: a state machine that sends messages, sets timers and uses its
+//! [`Disk`] through a [`Context`]. A [`World`] runs the nodes and draws every delay from one [`Seed`],
+//! so the same seed always gives the same run.
+//!
+//! | To | Use |
+//! |---|---|
+//! | submit a request and get its reply | [`World::invoke`], [`Observer::on_reply`] |
+//! | crash a node, cut a link or damage a disk | [`World::inject`], [`World::lift`], [`Fault`] |
+//! | look at a node's state | [`World::process`] |
+//! | fork a run | `World::clone` |
+//! | compare two runs | [`Trace::digest`] |
+//!
+//! This crate names no protocol. The book's chapter "A protocol of your own" builds one, a replicated
+//! counter. Its code is in `examples/counter`.
 
 mod chunked;
 mod clock;

@@ -30,6 +30,20 @@ pub struct NodeSpec<P: Process> {
     pub disk: DiskConfig,
 }
 
+impl<P: Process> NodeSpec<P> {
+    /// A node with exact clocks, the default disk, a service time of 20 µs and an inbox of 1,024.
+    pub fn new(name: &str, config: P::Config) -> Self {
+        Self {
+            name: name.to_owned(),
+            config,
+            service_time: Span::from_micros(20),
+            inbox_capacity: 1024,
+            clock: ClockConfig::default(),
+            disk: DiskConfig::default(),
+        }
+    }
+}
+
 /// What a handler is called for.
 #[derive(Clone, Debug)]
 pub(super) enum Item<P: Process> {
