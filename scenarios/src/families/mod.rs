@@ -18,9 +18,11 @@
 //!   defaults from there ([`declared`]). What takes more than a value to say has a reader and a writer in the family's folder.
 //! - **Abilities** ([`Ability`]): what a family lacks it refuses, by name and with a reason, when a file asks for it.
 //! - **Services** ([`services`]): nodes that are neither replicas nor clients belong to a family too.
+//! - **External protocols** ([`ExternalProtocol`]) are defined in other crates, and need no line in the list.
 
 pub(crate) mod bugs;
 pub(crate) mod declared;
+mod external;
 pub(crate) mod services;
 
 use seedbed_protocols::inspect::Role;
@@ -33,6 +35,7 @@ use crate::file::write::text;
 use crate::session::host::Hosted;
 
 pub use chain::Settings as Chain;
+pub use external::{External, ExternalProtocol};
 pub use leaderless::Settings as Leaderless;
 pub(crate) use leaderless::quorums_alone;
 pub use multi_leader::Settings as MultiLeader;
@@ -47,6 +50,9 @@ pub use single_leader::Settings as SingleLeader;
 pub use tables::Settings as Tables;
 pub(crate) use tables::{filled_in, read_statement, read_statements, table_of};
 
+/// The protocols that a file may name, each with its default settings.
+pub(crate) type Catalog = [(&'static str, fn() -> Protocol)];
+
 macro_rules! families {
     ($($(#[$about:meta])* $name:literal $variant:ident $module:ident $(if $cfg:meta)?,)+) => {
         $($(#[cfg($cfg)])? mod $module;)+
@@ -55,10 +61,12 @@ macro_rules! families {
         #[derive(Clone, Debug, PartialEq)]
         pub enum Protocol {
             $($(#[$about])* $(#[cfg($cfg)])? $variant($module::Settings),)+
+            /// A protocol that another crate defines.
+            External(External),
         }
 
         /// The protocols as they are by default, by the names that files use.
-        pub(crate) const CATALOG: &[(&str, fn() -> Protocol)] =
+        pub(crate) const CATALOG: &Catalog =
             &[$($(#[cfg($cfg)])? ($name, || Protocol::$variant($module::standard()))),+];
 
         impl Protocol {
@@ -66,6 +74,7 @@ macro_rules! families {
             pub const fn name(&self) -> &'static str {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(_) => $name,)+
+                    Self::External(external) => external.name,
                 }
             }
 
@@ -73,6 +82,7 @@ macro_rules! families {
             pub(crate) fn family(&self) -> &dyn Family {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
+                    Self::External(external) => &*external.family,
                 }
             }
 
@@ -80,6 +90,7 @@ macro_rules! families {
             pub(crate) fn family_mut(&mut self) -> &mut dyn Family {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(settings) => settings,)+
+                    Self::External(external) => &mut *external.family,
                 }
             }
 
@@ -97,6 +108,7 @@ macro_rules! families {
             pub(crate) fn on_nodes<C: OnNodes>(&self, caller: C) -> C::Output {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(_) => caller.call::<$module::Node>(),)+
+                    Self::External(external) => caller.call_external(external),
                 }
             }
         }
@@ -125,6 +137,9 @@ pub(crate) trait OnNodes {
 
     /// Does it.
     fn call<P: Hosted>(self) -> Self::Output;
+
+    /// Does it for a protocol whose node type this crate cannot name.
+    fn call_external(self, external: &External) -> Self::Output;
 }
 
 /// What not every family can do.

@@ -89,6 +89,9 @@ pub(crate) fn read_services(
         let leads_itself = match cluster.map(|it| &it.protocol) {
             Some(Protocol::Leaderless(_)) => Some(("there is no leader", "leaderless")),
             Some(Protocol::MultiLeader(_)) => Some(("leaders never change", "multi-leader")),
+            Some(Protocol::External(external)) => {
+                Some(("only built-in protocols use services", external.name))
+            }
             _ => None,
         };
         if let (Some(kind), Some((why, cluster))) = (&kind, leads_itself) {

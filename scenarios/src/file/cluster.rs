@@ -8,7 +8,7 @@ use super::names::{Named, Names};
 use super::reader::{Table, Value};
 use super::{CLIENTS_MAX, REPLICAS_MAX, SITES_MAX, TEXT_BYTES_MAX};
 use super::{apply, disk, placement, routing};
-use crate::families::{self, Ability};
+use crate::families::{Ability, Catalog};
 
 const INBOX_MAX: u32 = 1_000_000;
 
@@ -46,6 +46,7 @@ impl ClientDefaults {
 /// Reads the cluster and its replicas. The cluster is `None` where its protocol can't be read.
 pub(super) fn read(
     root: &Table<'_>,
+    protocols: &Catalog,
     duration: Span,
     names: &mut Names,
 ) -> (Option<Cluster>, Vec<Replica>, ClientDefaults) {
@@ -66,7 +67,7 @@ pub(super) fn read(
         return (None, Vec::new(), defaults);
     };
     read_sites(&table, names);
-    let standard = table.kind("protocol", families::CATALOG);
+    let standard = table.kind("protocol", protocols);
     let mut protocol = standard.map(|standard| standard());
     let family = protocol.as_ref().map(Protocol::family);
     let refuses = |ability| family.and_then(|it| it.refuses(ability));

@@ -238,7 +238,7 @@ pub(crate) use write::write_without;
 pub use write::{Comments, Part, write, write_with};
 
 use crate::checkers::{CatalogEntry, Terms};
-use crate::families::services;
+use crate::families::{self, Catalog, External, ExternalProtocol, services};
 use diagnostic::{Problem, Problems};
 use names::Names;
 use reader::Table;
@@ -290,8 +290,27 @@ pub const TEXT_BYTES_MAX: usize = 64 * 1024;
 /// # Errors
 /// Everything that is wrong with it, each with its place.
 pub fn parse(file_name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
+    parse_among(families::CATALOG, file_name, text)
+}
+
+/// Reads a scenario for a protocol of your own. The file must name `P` as its protocol.
+///
+/// # Errors
+/// The same as for [`parse`].
+pub fn parse_for<P: ExternalProtocol>(
+    file_name: &str,
+    text: &str,
+) -> Result<Scenario, ScenarioErrors> {
+    parse_among(&[(P::NAME, External::standard::<P>)], file_name, text)
+}
+
+fn parse_among(
+    protocols: &Catalog,
+    file_name: &str,
+    text: &str,
+) -> Result<Scenario, ScenarioErrors> {
     let problems = Problems::default();
-    match read_text(text, &problems) {
+    match read_text_among(protocols, text, &problems) {
         Some(scenario) if problems.is_empty() => Ok(scenario),
         _ => Err(problems.into_errors(file_name, text)),
     }
@@ -309,6 +328,10 @@ pub fn terms_of(check: &CatalogEntry, given: &[(String, String)]) -> Result<Term
 /// The scenario, if nothing is wrong with it. Where something is, it is among the problems, and what is returned is of
 /// no use.
 fn read_text(text: &str, problems: &Problems) -> Option<Scenario> {
+    read_text_among(families::CATALOG, text, problems)
+}
+
+fn read_text_among(protocols: &Catalog, text: &str, problems: &Problems) -> Option<Scenario> {
     if text.len() > FILE_BYTES_MAX {
         problems.report(|| {
             let message = format!("the file is {} bytes long", text.len());
@@ -326,7 +349,7 @@ fn read_text(text: &str, problems: &Problems) -> Option<Scenario> {
         }
     };
     let root = Table::new("the scenario", 0..0, tree.get_ref(), problems);
-    read_root(root)
+    read_root(root, protocols)
 }
 
 /// Reads another kind of TOML file, with the same diagnostics as a scenario. `what` names the file's root table in messages.
@@ -359,7 +382,7 @@ fn syntax_problem(error: &toml::de::Error) -> Problem {
     }
 }
 
-fn read_root(root: Table<'_>) -> Option<Scenario> {
+fn read_root(root: Table<'_>, protocols: &Catalog) -> Option<Scenario> {
     let schema = root.required("schema", "the version of the format: `schema = 1`");
     if let Some(schema) = schema {
         let version = schema.integer(1..=u64::from(u32::MAX))?;
@@ -385,7 +408,7 @@ fn read_root(root: Table<'_>) -> Option<Scenario> {
 
     let mut names = Names::default();
     sites::declare(&root, &mut names);
-    let (cluster, replicas, defaults) = cluster::read(&root, duration, &mut names);
+    let (cluster, replicas, defaults) = cluster::read(&root, protocols, duration, &mut names);
     let count = replicas.len();
     let services = services::read_services(&root, count, cluster.as_ref(), &mut names);
     let before = count + services.len();

@@ -32,7 +32,7 @@ use super::plan::Plan;
 use super::protocol::{disk_times, node_specs};
 use super::reports::{End, facts};
 use crate::bounds::{self, RunSeen};
-use crate::families::OnNodes;
+use crate::families::{External, OnNodes};
 use crate::file::model::Scenario;
 use crate::report::Report;
 
@@ -81,7 +81,7 @@ pub fn stage<H: Host>(
         seed,
         host,
     };
-    Ok(protocol.on_nodes(staging))
+    protocol.on_nodes(staging)
 }
 
 /// A scenario that is about to be given to a host.
@@ -93,11 +93,15 @@ struct Staging<'a, H> {
 }
 
 impl<H: Host> OnNodes for Staging<'_, H> {
-    type Output = H::Outcome;
+    type Output = Result<H::Outcome, String>;
 
-    fn call<P: Hosted>(self) -> H::Outcome {
-        self.host
-            .host(staged::<P>(self.name, self.scenario, self.seed))
+    fn call<P: Hosted>(self) -> Self::Output {
+        let staged = staged::<P>(self.name, self.scenario, self.seed);
+        Ok(self.host.host(staged))
+    }
+
+    fn call_external(self, _: &External) -> Self::Output {
+        Err("only the world can run a protocol that another crate defines".to_owned())
     }
 }
 

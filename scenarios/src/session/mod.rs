@@ -41,7 +41,7 @@ use seedbed_sim::{Fault, FaultId, Instant, MessageSent, NodeId, Seed, TraceLevel
 
 use self::host::Hosted;
 use crate::bounds::{MeasureEntry, Subject};
-use crate::families::{OnNodes, Planted};
+use crate::families::{External, OnNodes, Planted};
 use crate::file::model::Scenario;
 use crate::history::{History, Operation};
 use crate::nemesis::Kind;
@@ -200,7 +200,7 @@ pub(crate) fn open_with_bug(
 }
 
 /// A session that is about to be opened.
-struct Opening<'a> {
+pub(crate) struct Opening<'a> {
     plan: plan::Plan,
     planted: &'a dyn Any,
 }
@@ -212,5 +212,9 @@ impl OnNodes for Opening<'_> {
         // A bug of another protocol has no effect.
         let planted = self.planted.downcast_ref().copied().unwrap_or_default();
         Box::new(run::Run::<P>::new(self.plan, planted))
+    }
+
+    fn call_external(self, external: &External) -> Box<dyn Session> {
+        external.open(self)
     }
 }

@@ -24,11 +24,10 @@ impl<P: Hosted> Observer<P> for Answers {
 /// to settle is over: on a link that loses messages one request may well get no answer. `world` is a fork of a run that is
 /// over.
 pub(super) fn probe<P: Hosted>(plan: &Plan, mut world: World<P>) -> Vec<Probe> {
-    let mut probes = ask_all(plan, &mut world, "a write", |key| kv::Operation::Put {
-        value: key.clone(),
-        key,
+    let mut probes = ask_all(plan, &mut world, "a write", P::liveness_write);
+    let reads = ask_all(plan, &mut world, "a read", |key| kv::Operation::Get {
+        key: P::liveness_write(key).key().clone(),
     });
-    let reads = ask_all(plan, &mut world, "a read", |key| kv::Operation::Get { key });
     probes.extend(reads);
     probes
 }

@@ -1,5 +1,6 @@
 //! What a protocol must bring to be run by a session, and how a scenario becomes a world of it.
 
+use bytes::Bytes;
 use seedbed_protocols::inspect::{Inspect, LogStatus};
 use seedbed_protocols::kv;
 use seedbed_sim::{
@@ -38,6 +39,15 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
     /// The same while this replica leads: another may wait for others.
     fn acknowledges_under(scenario: &Scenario, _leader: NodeId, names: &[String]) -> String {
         Self::acknowledges(scenario, names)
+    }
+
+    /// The write with which the `liveness` check tests that the cluster answers again. The check then
+    /// reads the key of this write. `key` is a key that no other client uses.
+    fn liveness_write(key: Bytes) -> kv::Operation {
+        kv::Operation::Put {
+            value: key.clone(),
+            key,
+        }
     }
 
     /// A note as one line for people; `names` are the nodes'.

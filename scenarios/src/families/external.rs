@@ -1,0 +1,178 @@
+//! Protocols that are defined in other crates.
+//!
+//! The list of families is closed, so one entry stands for all external protocols. It hides the
+//! protocol's types behind a trait object, which reads its settings and opens its sessions.
+
+use std::any::Any;
+use std::fmt::Debug;
+use std::ops::RangeInclusive;
+use std::panic::{RefUnwindSafe, UnwindSafe};
+
+use seedbed_protocols::settings::Setting;
+use seedbed_sim::NodeId;
+
+use super::{Ability, Family, OnNodes, Protocol, declared};
+use crate::file::cluster::Members;
+use crate::file::model::Scenario;
+use crate::file::{REPLICAS_MAX, reader, write::text};
+use crate::session::host::Hosted;
+use crate::session::{Opening, Session};
+
+/// What scenario files need to know about a protocol of your own.
+///
+/// Read a file with [`parse_for`](crate::file::parse_for). [Sessions](crate::session::open) and
+/// [sweeps](crate::sweep::run) then run it like any other scenario. The book's chapter "A protocol
+/// of your own" has a complete example.
+pub trait ExternalProtocol: Hosted {
+    /// Its own settings, or `()` if it has none.
+    type Settings: Clone + Debug + Default + PartialEq + Send + Sync + UnwindSafe + RefUnwindSafe;
+
+    /// The value of `protocol` in `[cluster]`.
+    const NAME: &'static str;
+    /// How many replicas a file may ask for.
+    const REPLICAS: RangeInclusive<usize> = 1..=REPLICAS_MAX;
+    /// The fields that it adds to `[cluster]`. `Form::Structured` is not supported.
+    const SETTINGS: &'static [Setting<Self::Settings>] = &[];
+    /// The kinds of message that `[[message]]` and `crash-after-send` may name.
+    const MESSAGE_KINDS: &'static [&'static str] = &[];
+    /// The kinds of note that `crash-after-note` may name.
+    const NOTE_KINDS: &'static [&'static str] = &[];
+
+    /// The settings that `scenario` gives it, for use in [`Hosted::configs`].
+    ///
+    /// # Panics
+    /// If the scenario was read for another protocol.
+    fn settings(scenario: &Scenario) -> &Self::Settings {
+        let settings = match &scenario.cluster.protocol {
+            Protocol::External(external) => external.settings::<Self>(),
+            _ => None,
+        };
+        settings.unwrap_or_else(|| panic!("the scenario was not read for `{}`", Self::NAME))
+    }
+}
+
+/// An [`ExternalProtocol`] and its settings, as a scenario holds them.
+pub struct External {
+    pub(super) name: &'static str,
+    pub(super) family: Box<dyn ErasedFamily>,
+}
+
+impl External {
+    /// `P` with its default settings.
+    pub(crate) fn standard<P: ExternalProtocol>() -> Protocol {
+        Protocol::External(Self {
+            name: P::NAME,
+            family: Box::new(FamilyOf::<P>(P::Settings::default())),
+        })
+    }
+
+    /// Opens a session on the protocol's nodes.
+    pub(crate) fn open(&self, opening: Opening<'_>) -> Box<dyn Session> {
+        self.family.open(opening)
+    }
+
+    fn settings<P: ExternalProtocol>(&self) -> Option<&P::Settings> {
+        let family: &dyn Any = &*self.family;
+        Some(&family.downcast_ref::<FamilyOf<P>>()?.0)
+    }
+}
+
+impl Clone for External {
+    fn clone(&self) -> Self {
+        Self {
+            name: self.name,
+            family: self.family.boxed_clone(),
+        }
+    }
+}
+
+impl PartialEq for External {
+    fn eq(&self, other: &Self) -> bool {
+        self.family.equals(other)
+    }
+}
+
+impl Debug for External {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_tuple(self.name)
+            .field(self.family.as_debug())
+            .finish()
+    }
+}
+
+/// The operations that depend on the protocol's types. The marker traits are those that a
+/// [`Scenario`] has with any other protocol.
+pub(super) trait ErasedFamily:
+    Family + Any + Send + Sync + UnwindSafe + RefUnwindSafe
+{
+    fn open(&self, opening: Opening<'_>) -> Box<dyn Session>;
+    fn boxed_clone(&self) -> Box<dyn ErasedFamily>;
+    fn equals(&self, other: &External) -> bool;
+    fn as_debug(&self) -> &dyn Debug;
+}
+
+struct FamilyOf<P: ExternalProtocol>(P::Settings);
+
+impl<P: ExternalProtocol> ErasedFamily for FamilyOf<P> {
+    fn open(&self, opening: Opening<'_>) -> Box<dyn Session> {
+        opening.call::<P>()
+    }
+
+    fn boxed_clone(&self) -> Box<dyn ErasedFamily> {
+        Box::new(Self(self.0.clone()))
+    }
+
+    fn equals(&self, other: &External) -> bool {
+        other.settings::<P>() == Some(&self.0)
+    }
+
+    fn as_debug(&self) -> &dyn Debug {
+        &self.0
+    }
+}
+
+impl<P: ExternalProtocol> Family for FamilyOf<P> {
+    fn refuses(&self, ability: Ability) -> Option<&'static str> {
+        // These arrive in requests, which the process can refuse by itself.
+        let is_in_request = matches!(ability, Ability::DataTypes | Ability::CompareAndSet);
+        (!is_in_request).then_some("only built-in protocols support it")
+    }
+
+    fn message_kinds(&self) -> &'static [&'static str] {
+        P::MESSAGE_KINDS
+    }
+
+    fn note_kinds(&self) -> &'static [&'static str] {
+        P::NOTE_KINDS
+    }
+
+    fn numbered_name(&self, index: usize) -> String {
+        format!("replica-{}", index + 1)
+    }
+
+    fn read(&mut self, table: &reader::Table<'_>, members: &Members<'_, '_>) {
+        declared::read(table, P::SETTINGS, &mut self.0);
+        let count = members.replicas.len();
+        // A cluster without replicas has been reported already.
+        if count > 0 && !P::REPLICAS.contains(&count) {
+            let expected = match P::REPLICAS.into_inner() {
+                (min, max) if min == max => format!("exactly {min}"),
+                (min, max) => format!("from {min} to {max}"),
+            };
+            let message = format!("`{}` does not support a replica count of {count}", P::NAME);
+            table.report(|problem| problem.expected(expected), &message);
+        }
+    }
+
+    fn write(&self, table: &mut text::Table, _: &Scenario, _: NodeId) {
+        let standard = P::Settings::default();
+        declared::write(table, P::SETTINGS, (&self.0, &standard), |_| String::new());
+    }
+
+    fn simplify(&mut self, number: usize) -> Option<bool> {
+        let setting = P::SETTINGS.get(number)?;
+        Some(setting.take_over(&mut self.0, &P::Settings::default()))
+    }
+
+    fn leave_out_sizes(&mut self) {}
+}
