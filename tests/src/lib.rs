@@ -20,6 +20,7 @@
 //! | `storage` | every storage engine survives every crash, error and flipped bit, and all of them agree |
 //! | `storage_planted` | each bug that was planted in a storage engine is caught by one of these tests |
 //! | `released`, `released_program` | scenarios, stores and programs made with a released version keep working |
+//! | `outside_crate` | the example protocol builds and runs in a crate outside the checkout, from a git address |
 //! | `demands` | what the book demands names tests that exist |
 //! | `judged` | each judge has something to catch and something to pass |
 

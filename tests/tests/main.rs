@@ -10,6 +10,7 @@ mod driving;
 mod judged;
 mod multi_leader;
 mod nondeterminism;
+mod outside_crate;
 mod planted;
 mod promises;
 mod published;
