@@ -28,24 +28,19 @@ impl Story {
             return Self::timeline(session);
         };
         let mut text = String::new();
+        for line in story {
+            paragraph(&mut text, "  ", line);
+        }
         // A checker sees only what clients saw, so its story lacks the causes.
-        for fault in report
+        let causes: Vec<_> = report
             .faults
             .iter()
             .filter(|it| it.from_ms <= *at_ms)
             .take(LISTED_MAX)
-        {
-            paragraph(
-                &mut text,
-                "  ",
-                &format!("{:.3} ms {}", fault.from_ms, describe_fault(fault)),
-            );
-        }
-        if !text.is_empty() {
-            text.push('\n');
-        }
-        for line in story {
-            paragraph(&mut text, "  ", line);
+            .map(|it| format!("{} at {:.1} ms", it.fault, it.from_ms))
+            .collect();
+        if !causes.is_empty() {
+            paragraph(&mut text, "  Faults up to then: ", &causes.join("; "));
         }
         Self {
             text,
