@@ -41,7 +41,10 @@ pub(super) fn grade(
         if let Some(unmet) = expectations.iter().find(|it| it.met != Some(true)) {
             let mut story = story_of(&run, &scenario, unmet);
             story.text += &checklist(&expectations);
-            let reason = format!("Not met at seed {seed}: {}.", with_result(unmet));
+            let reason = format!(
+                "Not met at seed {seed}: the requirement that {}.",
+                with_result(unmet)
+            );
             return Err(run.grade(Status::Failed, reason, story));
         }
     }
