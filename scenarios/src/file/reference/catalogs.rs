@@ -4,6 +4,7 @@ use super::descriptions::sentence;
 use super::{code, code_list, grid, with_commas};
 use crate::bounds::{self, Measured, Unit};
 use crate::checkers::{self, JudgeKind};
+use crate::file::format::Format;
 use crate::{families, file};
 
 pub(super) fn markdown(name: &str) -> Option<String> {
@@ -52,7 +53,11 @@ fn measures(is_listed: fn(&Measured) -> bool) -> String {
 }
 
 fn message_kinds() -> String {
-    let rows = families::CATALOG.iter().map(|(name, standard)| {
+    // A family that exists only for tests has no example, so the format does not know it.
+    let format = Format::infer();
+    let is_public = |name| format.tables["the cluster"].kind(name).is_some();
+    let public = families::CATALOG.iter().filter(|(name, _)| is_public(name));
+    let rows = public.map(|(name, standard)| {
         let protocol = standard();
         [
             code(name),
