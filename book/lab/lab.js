@@ -368,6 +368,8 @@
         lab.start([...new URLSearchParams(query)]);
     }
 
+    // The module is ready by the time the reader gets to a lab. If it fails to load, the lab tries again and says why.
+    if (labs.length > 0 && window.WebAssembly) loadModule().catch(() => {});
     followLink();
     window.addEventListener("hashchange", followLink);
     for (const lab of labs) {

@@ -50,9 +50,14 @@ export async function shutDown() {
     server.close();
 }
 
-/** Calls `body` with a page in a fresh profile. An uncaught error in the page fails the test. */
+// A new profile costs more than most tests, so tests that pass the same options object share one tab.
+const tabs = new Map();
+
+/** Calls `body` with a blank page. An uncaught error in the page fails the test. */
 export async function withPage(options, body) {
-    const page = await browser.newPage({ baseURL: `http://127.0.0.1:${server.address().port}/book/`, ...options });
+    const baseURL = `http://127.0.0.1:${server.address().port}/book/`;
+    if (!tabs.has(options)) tabs.set(options, await browser.newPage({ baseURL, ...options }));
+    const page = tabs.get(options);
     const errors = [];
     page.on("pageerror", (error) => errors.push(error));
     page.setDefaultTimeout(60_000);
@@ -60,7 +65,9 @@ export async function withPage(options, body) {
         await body(page);
         assert.deepEqual(errors, []);
     } finally {
-        await page.close();
+        await page.unrouteAll();
+        await page.goto("about:blank");
+        if (options.viewport) await page.setViewportSize(options.viewport);
     }
 }
 

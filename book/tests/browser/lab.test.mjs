@@ -49,8 +49,7 @@ describe("the lab in the page", () => {
         assert(bytes < 1_500_000);
     });
 
-    test("takes keys as the native program does, and returns them on Esc", (t) => withLab(DESKTOP, async (lab, page) => {
-        t.diagnostic(`live ${Math.round(await page.evaluate(() => performance.now()))} ms after navigation, with an empty cache`);
+    test("takes keys as the native program does, and returns them on Esc", () => withLab(DESKTOP, async (lab, page) => {
         assert.match(await lab.text(), /70\.000 ms/);
         await lab.display.focus();
         await lab.press("Tab", "Tab", "Shift+Tab", "c", ">", "ArrowRight", "ArrowRight", "ArrowLeft");
@@ -142,47 +141,51 @@ describe("the lab in the page", () => {
         assert.equal(await (await Lab.on(page)).digest(), nativeDigest(""));
     }));
 
-    const obstacles = {
-        "without JavaScript": null,
-        "without WebAssembly": (page) => page.addInitScript(() => delete window.WebAssembly),
-        "without its module": (page) => page.route("**/module.js", (route) => route.fulfill({ status: 404 })),
-        "with a damaged module": (page) => page.route("**/module.js", (route) => route.fulfill({ body: 'seedbedModule = "AAAA"' })),
-    };
-    for (const [name, obstruct] of Object.entries(obstacles)) {
-        test(`shows the recorded picture ${name}`, () => withPage({ javaScriptEnabled: Boolean(obstruct) }, async (page) => {
+    const serveModule = (response) => (page) => page.route("**/module.js", (route) => route.fulfill(response));
+    for (const [name, options, obstruct, status] of [
+        ["without JavaScript", { javaScriptEnabled: false }, null, /recorded picture of the lab/],
+        ["without WebAssembly", {}, (page) => page.addInitScript(() => delete window.WebAssembly), /no WebAssembly/],
+        ["without its module", DESKTOP, serveModule({ status: 404 }), /could not be loaded/],
+        ["with a damaged module", DESKTOP, serveModule({ body: 'seedbedModule = "AAAA"' }), /could not be decompressed/],
+    ]) {
+        test(`shows the recorded picture ${name}`, () => withPage(options, async (page) => {
             await obstruct?.(page);
             await page.goto(PAGE);
             if (obstruct) await Lab.on(page);
-            assert.match(await page.locator(".lab-status").textContent(), /recorded picture/);
+            assert.match(await page.locator(".lab-status").textContent(), status);
             assert(await page.locator(".lab-screen").getByText(nativeDigest("")).isVisible());
         }));
     }
 
-    test("starts with the native digest on every page, and nothing is cut off", (t) => withPage(DESKTOP, async (page) => {
-        const summary = fs.readFileSync(path.join(ROOT, "book/src/SUMMARY.md"), "utf8");
-        const starts = [];
-        for (const [, name] of summary.matchAll(/\]\((.+)\.md\)/g)) {
-            if (!/class="(lab|language-console)"/.test(fs.readFileSync(path.join(SITE, `${name}.html`), "utf8"))) continue;
-            let began = performance.now();
-            await page.goto(`${name}.html`);
-            for (let index = 0; index < await page.locator("figure.lab").count(); index++) {
-                const lab = await Lab.on(page, index);
-                starts.push({ name, ms: Math.round(performance.now() - began) });
-                assert.equal(await lab.digest(), await lab.figure.getAttribute("data-recorded-digest"), name);
-                began = performance.now();
-            }
-            assert.deepEqual(await page.evaluate(findCutOff), [], name);
-        }
-        starts.sort((a, b) => b.ms - a.ms);
-        const slowest = starts.slice(0, 3).map(({ name, ms }) => `${name} ${ms} ms`).join(", ");
-        t.diagnostic(`${starts.length} labs; median start ${starts[starts.length >> 1].ms} ms; slowest: ${slowest}`);
-    }));
-
-    test("cuts off no report on a phone", () => withPage(PHONE, async (page) => {
-        // The print page holds all the others.
+    test("cuts off no report, and starts every lab with the native digest", (t) => withPage(DESKTOP, async (page) => {
+        // The print page holds all the others, and loads much faster than they do one by one.
         await page.addInitScript(() => { window.print = () => {}; });
         await page.goto("print.html");
         assert(await page.locator("code.language-console").count() > 0);
         assert.deepEqual(await page.evaluate(findCutOff), []);
+        await page.setViewportSize(PHONE.viewport);
+        assert.deepEqual(await page.evaluate(findCutOff), []);
+        const figures = await page.$$("figure.lab");
+        assert(figures.length > 1);
+        for (const figure of figures) {
+            // Alone on the page, a lab does not wait for the layout of the whole book.
+            const { link, recordedDigest } = await figure.evaluate((element) => {
+                document.querySelector("main").replaceChildren(element);
+                return { ...element.dataset };
+            });
+            assert.equal(await (await Lab.on(page)).digest(), recordedDigest, link);
+        }
+        t.diagnostic(`${figures.length} labs`);
+    }));
+
+    test("measures the start on each page", { skip: !process.argv.includes("--measure") }, (t) => withPage(DESKTOP, async (page) => {
+        const summary = fs.readFileSync(path.join(ROOT, "book/src/SUMMARY.md"), "utf8");
+        for (const [, name] of summary.matchAll(/\]\((.+)\.md\)/g)) {
+            if (!fs.readFileSync(path.join(SITE, `${name}.html`), "utf8").includes('class="lab"')) continue;
+            await page.goto(`${name}.html`);
+            const lab = await Lab.on(page);
+            t.diagnostic(`${name}: live ${Math.round(await page.evaluate(() => performance.now()))} ms after navigation`);
+            assert.equal(await lab.digest(), await lab.figure.getAttribute("data-recorded-digest"), name);
+        }
     }));
 });
