@@ -260,7 +260,11 @@ mod tests {
     #[test]
     fn a_scenario_runs_with_the_seed_that_is_asked_for() {
         let report = run("ddia/5-3", None).expect("a scenario of the catalog");
-        assert!(report.contains("seedbed run ddia/5-3 --seed 7"), "{report}");
+        let seed = report.lines().find(|line| line.starts_with("seed"));
+        assert_eq!(
+            seed.map(|line| line.split_whitespace().last()),
+            Some(Some("7"))
+        );
     }
 
     #[test]
