@@ -157,7 +157,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
     number!(
         "frozen_memtables_max",
-        "how many frozen memtables may await a flush; one more stalls the writer",
+        "how many frozen memtables may wait to be flushed; one more stalls the writer",
         1..=1000,
         lsm.frozen_max
     ),
