@@ -7,7 +7,8 @@
 //! Three updates in a row that all vanish in one failover are three losses, where the durability check, which looks at
 //! what replicas hold, has one proof for each replica and key.
 //!
-//! Measured on the contents of replicas that are healed and at rest; else there is nothing to measure on.
+//! Measured on the contents of replicas that are healed and at rest; else there is nothing to measure on. Counters, sets and lists
+//! are not measured either, since their values name no write. The checkers `durability` and `no-lost-update` judge those.
 
 use serde::{Deserialize, Serialize};
 
@@ -31,7 +32,13 @@ pub fn loss(history: &History, state: &FinalState) -> Option<Loss> {
     let is_unclear = history
         .first_repeated_write()
         .or(history.first_beyond_keys());
-    if unmeasured || is_unclear.is_some() {
+    let accumulates = history.operations().any(|it| {
+        matches!(
+            it.function,
+            Function::Add(_) | Function::Append(_) | Function::Insert(_) | Function::Enqueue(_)
+        )
+    });
+    if unmeasured || accumulates || is_unclear.is_some() {
         return None;
     }
     let deletes = deletes(history);
@@ -138,6 +145,14 @@ mod tests {
         assert_eq!(lost(&sketch, &[None, None]), 3);
         let all = loss(&sketch.history, &holding(&[None])).expect("it can be measured");
         assert_eq!(all.acknowledged, 3);
+    }
+
+    #[test]
+    fn a_counter_that_lacks_an_increment_is_not_reported_as_lossless() {
+        let mut sketch = Sketch::new();
+        sketch.does(0, Function::Add(1));
+        sketch.does(0, Function::Add(1));
+        assert_eq!(loss(&sketch.history, &holding(&[Some("1")])), None);
     }
 
     #[test]
