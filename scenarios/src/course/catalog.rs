@@ -72,7 +72,7 @@ pub static EXERCISES: &[Exercise] = &[
     exercise!(Configure, "followers", "log-retention"),
     exercise!(Find, "followers", "skipped-entry"),
     exercise!(Predict, "replication-log", "statement-log"),
-    exercise!(Find, "replication-log", "unsafe-statement"),
+    exercise!(Find, "replication-log", "mixed-log"),
     exercise!(Predict, "failover", "lost-order"),
     exercise!(Configure, "failover", "keep-every-write"),
     exercise!(Configure, "failover", "failure-detector"),

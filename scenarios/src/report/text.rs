@@ -250,10 +250,10 @@ pub(super) fn measures(out: &mut Page, report: &Report) {
             Span::from_nanos(availability.longest_outage_ns)
         ),
     };
-    let beyond_keys = ["execute", "create"];
+    let unmeasured = ["execute", "create", "add", "append", "insert", "enqueue"];
     let mut functions = report.latencies.iter().map(|it| it.f.as_str());
     let lost = match report.loss {
-        None if functions.any(|it| beyond_keys.contains(&it)) => {
+        None if functions.any(|it| unmeasured.contains(&it)) => {
             "not measured: operations do not say what keys should hold".to_owned()
         }
         None => "not measured: the replicas did not settle".to_owned(),
