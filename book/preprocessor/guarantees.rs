@@ -37,7 +37,7 @@ pub(crate) fn table(asked: &Guarantees, original: &str) -> Result<String, String
     }
     let _ = write!(kept, "\n|---|{}\n", ":-:|".repeat(ASKED.len()));
     let mut cost = String::from(
-        "| | half of the reads take | 99 of 100 take | the leader answers |\n|---|--:|--:|--:|\n",
+        "| | median read latency | p99 read latency | reads at the leader |\n|---|--:|--:|--:|\n",
     );
     for way in &asked.ways {
         let change = Change {
@@ -49,7 +49,7 @@ pub(crate) fn table(asked: &Guarantees, original: &str) -> Result<String, String
         for fell in row.fell {
             let _ = match fell {
                 0 => write!(kept, " holds |"),
-                some => write!(kept, " **falls** ({some}) |"),
+                some => write!(kept, " **violated** ({some}) |"),
             };
         }
         kept.push('\n');

@@ -76,7 +76,7 @@ fn judged(name: &str) -> Result<Vec<(&'static str, &'static str)>, String> {
     let judged = standings.iter().map(|standing| {
         let word = match standing.finding {
             Finding::Holds => "holds",
-            Finding::Violated { .. } => "**falls**",
+            Finding::Violated { .. } => "**violated**",
             Finding::Undecided(_) => "·",
         };
         (standing.guarantee.name, word)
@@ -273,8 +273,8 @@ mod tests {
         let table = Catalog.verdicts(&names).expect("histories of the book");
         for row in [
             "| `cc` | holds | holds |",
-            "| `cm` | holds | **falls** |",
-            "| `ccv` | **falls** | holds |",
+            "| `cm` | holds | **violated** |",
+            "| `ccv` | **violated** | holds |",
         ] {
             assert!(table.lines().any(|line| line == row), "{table}");
         }
@@ -298,7 +298,7 @@ mod tests {
         let leader = "| `routing = \"leader\"` |";
         let all_hold = format!("{leader}{}", " holds |".repeat(6));
         assert!(rows.contains(&all_hold.as_str()), "{table}");
-        assert!(table.contains("**falls** (3)"), "{table}");
+        assert!(table.contains("**violated** (3)"), "{table}");
         let costs = |it: &&&str| it.starts_with(leader) && it.ends_with(" 100 % |");
         assert!(rows.iter().any(|it| costs(&it)), "{table}");
     }

@@ -134,7 +134,7 @@ fn the_page_on_replication_says_what_each_mode_promises() {
         let service: Vec<&str> = mode.service.lines().collect();
         let beyond = mode.beyond.iter();
         let beyond: Vec<String> = beyond
-            .map(|it| format!("{}: `{}` falls", it.step, it.falls))
+            .map(|it| format!("{}: `{}` is violated", it.step, it.falls))
             .collect();
         expected.push(vec![
             format!("`{}`", mode.name),

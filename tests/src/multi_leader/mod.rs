@@ -34,7 +34,7 @@ pub struct Policy {
 const CONVERGES: &[&str] = &["convergence"];
 const CAUSAL: &[&str] = &["convergence", "cc"];
 const ORDERED: &[&str] = &["convergence", "ccv"];
-const COMPLETE: &[&str] = &["convergence", "durability", "no-duplicated-effect"];
+const COMPLETE: &[&str] = &["convergence", "no-duplicated-effect", "durability"];
 
 /// Every policy that converges.
 #[rustfmt::skip]
