@@ -99,7 +99,7 @@ impl Observer<Node> for Audit<'_> {
                 self.answers.push((request, value.clone()));
             }
             Message::Changes { changes, .. } => {
-                changes.iter().for_each(|it| self.learn(&it.change))
+                changes.iter().for_each(|it| self.learn(&it.change));
             }
             _ => {}
         }

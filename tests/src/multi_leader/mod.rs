@@ -15,7 +15,7 @@ use seedbed_scenarios::families::Protocol;
 use seedbed_scenarios::file::model::Writes;
 use seedbed_scenarios::file::{self, Scenario};
 use seedbed_scenarios::promises::{self, Mode};
-use seedbed_sim::{Seed, Span, Stream};
+use seedbed_sim::{LinkKind, Seed, Span, Stream};
 
 pub use audit::{Counts, Violation};
 
@@ -128,5 +128,12 @@ fn draw(policy: &Policy, seed: u64) -> (Scenario, &'static [&'static str]) {
         settings.retry_after = Some(Span::from_secs(1));
         scenario.loads[0].writes = policy.writes;
     }
+    // The storm leaves the links of clients alone, so their requests are duplicated here.
+    let link = &mut scenario.network.default;
+    if link.kind == LinkKind::Datagram {
+        link.impairments.duplicate_per_million = 20_000;
+    }
+    // Messages that a rate limit has queued keep their arrival times when it is lifted: 64 KiB at 1 KiB a second take a minute.
+    scenario.settle = Span::from_secs(120);
     (scenario, mode.promises)
 }

@@ -71,7 +71,7 @@ pub(super) fn hint(folder: &Folder, exercise: &Exercise) -> anyhow::Result<()> {
     let hints = exercise.hints();
     let total = hints.len();
     let shown = Progress::update(folder, exercise, |it| {
-        it.hints = it.hints.saturating_add(1).min(total)
+        it.hints = it.hints.saturating_add(1).min(total);
     })?
     .hints;
     for (index, hint) in hints[..shown].iter().enumerate() {
