@@ -42,6 +42,10 @@ pub use salvage::Salvaged;
 pub use seedbed_protocols::storage::{Durability, Loss};
 pub use show::SCHEMA;
 
+/// A load compacts a copy-on-write tree whose file is larger than this share of its rows, unless the file is small anyway.
+const BLOATED_PERCENT: u64 = 275;
+const BLOATED_BYTES_MIN: u64 = 1 << 20;
+
 /// Rows that a scan reads at first.
 const SCAN_ROWS_MIN: usize = 1000;
 /// Rows that it reads at once at most.
@@ -392,7 +396,21 @@ impl<'a> Store<'a> {
     fn finish_work(&mut self) -> Result<(), StoreError> {
         while !Batch::maintain(self)? {}
         self.engine.checkpoint(self.disk)?;
-        Ok(())
+        if !self.is_bloated() {
+            return Ok(());
+        }
+        match self.engine.compact(self.disk) {
+            // The rows are stored, whether or not there is room for a second file.
+            Ok(_) | Err(EngineError::Disk(DiskError::Full(_))) => Ok(()),
+            Err(error) => Err(error.into()),
+        }
+    }
+
+    /// Scattered keys make a copy-on-write tree copy nearly every leaf, and its background work frees only the end of the file.
+    fn is_bloated(&self) -> bool {
+        let stats = self.engine.stats();
+        let allowed = stats.live_bytes.unwrap_or_default() * BLOATED_PERCENT / 100;
+        self.kind == EngineKind::Cow && stats.stored_bytes > allowed.max(BLOATED_BYTES_MIN)
     }
 
     /// Removes all rows from one key up to another, which stays; durable when it returns, unless the store's durability is *never*.

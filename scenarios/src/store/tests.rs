@@ -526,6 +526,24 @@ fn a_hundred_small_loads_of_the_same_rows_take_less_than_three_times_the_data() 
     }
 }
 
+/// Each of these loads touches every leaf, which once left a copy-on-write tree with a second tree's worth of free pages.
+#[test]
+fn loads_of_scattered_keys_take_less_than_three_times_the_data() {
+    for engine in engines().into_iter().filter(|it| *it != "log") {
+        let mut disk = disk();
+        let mut store = Store::open(&mut disk, &making(engine)).unwrap();
+        for round in 0..10_u32 {
+            let rows = (0..1_000).map(|row| KeyValue {
+                key: format!("{:016}", row * 5 + round % 5).into(),
+                value: vec![b'v'; 100].into(),
+            });
+            store.load(rows, |_| {}).unwrap();
+        }
+        let stored = store.engine.stats().stored_bytes;
+        assert!(stored < 3 * 5_000 * 116, "{engine}: {stored} bytes");
+    }
+}
+
 /// Each command used to replay all that a load had written.
 #[test]
 fn a_store_opens_after_a_load_as_quickly_as_after_a_compaction() {
