@@ -151,7 +151,7 @@ fn every_page_of_the_course_has_a_lab() {
         .expect("a course");
     for page in targets(course)
         .iter()
-        .filter(|page| !["exercises.md", "your-protocol.md"].contains(&page.as_str()))
+        .filter(|page| *page != "exercises.md")
     {
         let text = fs::read_to_string(source().join(page)).expect("a page");
         assert!(text.contains("\n{{#lab "), "{page}");
