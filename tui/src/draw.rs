@@ -13,6 +13,8 @@ use crate::theme::{self, Tint};
 
 /// Draws the whole screen.
 pub fn draw(model: &Model, frame: &mut Frame<'_>) {
+    let background = model.theme.background();
+    frame.buffer_mut().set_style(model.size.area(), background);
     if !model.size.holds(SMALLEST) {
         draw_too_small(model, frame);
         return;

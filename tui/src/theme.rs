@@ -1,16 +1,24 @@
-//! How things look: the terminal's own sixteen colours and modifiers, so that light and dark themes both read.
+//! Colours and glyphs.
 //!
-//! Colour never stands alone: what is coloured has a glyph or a word beside it, so that nothing is lost without colour
-//! (`NO_COLOR`, a file, a person who can't tell red from green).
+//! The dark and light themes paint their own background and use fixed colours of the 256-colour palette, so their contrast
+//! does not depend on the terminal's settings. Colour never stands alone: a glyph or a word beside it says the same.
+
+use std::fmt;
+use std::str::FromStr;
 
 use ratatui::style::{Color, Modifier, Style};
 use seedbed_scenarios::view::{NodeState, OperationState};
 
-/// Whether to use colours.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Theme {
-    /// Whether to use colours; modifiers (bold, dim, reversed) are used in any case.
-    pub colour: bool,
+/// A colour scheme.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum Theme {
+    /// Light text on a dark background.
+    #[default]
+    Dark,
+    /// Dark text on white.
+    Light,
+    /// No colours: only bold, dim and reversed text.
+    Mono,
 }
 
 /// What a piece of text is, from which its look follows.
@@ -32,32 +40,72 @@ pub enum Tint {
     Bad,
     /// The selected line.
     Selected,
+    /// One of several categories, such as kinds of messages. The colours repeat after four.
+    Category(u8),
 }
 
 impl Theme {
-    /// With the terminal's colours.
-    pub const COLOUR: Self = Self { colour: true };
-    /// Without any colour.
-    pub const PLAIN: Self = Self { colour: false };
+    /// Every theme.
+    pub const ALL: [Self; 3] = [Self::Dark, Self::Light, Self::Mono];
 
-    /// The look of a piece of text.
-    pub fn style(self, tint: Tint) -> Style {
-        let style = Style::new();
-        let (colour, modifier) = match tint {
-            Tint::Plain => (None, Modifier::empty()),
-            Tint::Dim => (None, Modifier::DIM),
-            Tint::Strong => (None, Modifier::BOLD),
-            Tint::Accent => (Some(Color::Cyan), Modifier::BOLD),
-            Tint::Good => (Some(Color::Green), Modifier::empty()),
-            Tint::Doubtful => (Some(Color::Yellow), Modifier::empty()),
-            Tint::Bad => (Some(Color::Red), Modifier::BOLD),
-            Tint::Selected => (None, Modifier::REVERSED),
-        };
-        let style = style.add_modifier(modifier);
-        match colour {
-            Some(colour) if self.colour => style.fg(colour),
-            _ => style,
+    /// The style of an empty cell.
+    pub fn background(self) -> Style {
+        match self {
+            Self::Dark => self.style(Tint::Plain).bg(Color::Indexed(234)),
+            Self::Light => self.style(Tint::Plain).bg(Color::Indexed(231)),
+            Self::Mono => Style::new(),
         }
+    }
+
+    /// The style of a piece of text. It replaces the modifiers of whatever it is drawn over.
+    pub fn style(self, tint: Tint) -> Style {
+        let (dark, light) = match tint {
+            Tint::Plain | Tint::Selected => (252, 235),
+            Tint::Dim => (246, 242),
+            Tint::Strong => (255, 232),
+            Tint::Accent => (80, 25),
+            Tint::Good => (114, 28),
+            Tint::Doubtful => (221, 94),
+            Tint::Bad => (203, 160),
+            Tint::Category(number) => {
+                [(111, 26), (183, 91), (180, 130), (116, 23)][usize::from(number % 4)]
+            }
+        };
+        let modifier = match tint {
+            Tint::Strong | Tint::Accent | Tint::Bad => Modifier::BOLD,
+            Tint::Selected => Modifier::REVERSED,
+            Tint::Dim if self == Self::Mono => Modifier::DIM,
+            _ => Modifier::empty(),
+        };
+        let style = Style::new()
+            .remove_modifier(Modifier::all())
+            .add_modifier(modifier);
+        match self {
+            Self::Dark => style.fg(Color::Indexed(dark)),
+            Self::Light => style.fg(Color::Indexed(light)),
+            Self::Mono => style,
+        }
+    }
+}
+
+impl fmt::Display for Theme {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(match self {
+            Self::Dark => "dark",
+            Self::Light => "light",
+            Self::Mono => "mono",
+        })
+    }
+}
+
+impl FromStr for Theme {
+    type Err = String;
+
+    fn from_str(name: &str) -> Result<Self, String> {
+        Self::ALL
+            .into_iter()
+            .find(|theme| theme.to_string().eq_ignore_ascii_case(name))
+            .ok_or_else(|| "expected dark, light or mono".to_owned())
     }
 }
 

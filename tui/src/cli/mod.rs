@@ -325,8 +325,10 @@ fn explore(which: Option<(&str, u64)>) -> anyhow::Result<Exit> {
     if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
         bail!("this needs a terminal; `seedbed list` and `seedbed run SCENARIO` work without one");
     }
-    let theme = Theme {
-        colour: colours_are_wanted(),
+    let theme = if colours_are_wanted() {
+        Theme::Dark
+    } else {
+        Theme::Mono
     };
     let size = Size {
         width: 80,
@@ -379,7 +381,7 @@ pub fn draw_picture(
     size: Size,
     keys: &str,
 ) -> anyhow::Result<String> {
-    let (mut model, mut host) = open(argument, seed, size, Theme::COLOUR)?;
+    let (mut model, mut host) = open(argument, seed, size, Theme::Dark)?;
     host.seek(&mut model, at.map(|at| Instant::ZERO + at));
     for key in keys.chars() {
         if host.send(&mut model, Input::Key(Key::Char(key))) == Flow::Leave {

@@ -168,7 +168,7 @@ impl Library for Shelf {
 /// The interface and its run, before the first key.
 fn start() -> (Model, Host<Shelf>) {
     (
-        Model::new(Shelf.entries(), LARGE, Theme::PLAIN),
+        Model::new(Shelf.entries(), LARGE, Theme::Mono),
         Host::new(Shelf),
     )
 }

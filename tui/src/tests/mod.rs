@@ -281,7 +281,7 @@ fn entries() -> Vec<Entry> {
 
 /// The catalog.
 pub(crate) fn catalog(size: Size) -> Model {
-    Model::new(entries(), size, Theme::PLAIN)
+    Model::new(entries(), size, Theme::Mono)
 }
 
 /// The lab, with the run that [`view`] describes.

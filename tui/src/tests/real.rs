@@ -24,7 +24,7 @@ pub(super) struct Driven {
 
 impl Driven {
     fn new(scenario: &str, size: Size) -> Self {
-        let opened = open(scenario, 1, size, Theme::PLAIN);
+        let opened = open(scenario, 1, size, Theme::Mono);
         let (model, host) = opened.expect("a scenario of the catalog");
         Self { model, host }
     }
@@ -94,7 +94,7 @@ impl Driven {
 #[test]
 fn the_catalog_as_it_is() {
     for (name, size) in [("large", LARGE), ("small", SMALL)] {
-        let model = Model::new(Scenarios::default().entries(), size, Theme::PLAIN);
+        let model = Model::new(Scenarios::default().entries(), size, Theme::Mono);
         let shown = screen(&model).backend().to_string();
         insta::assert_snapshot!(format!("the_catalog_as_it_is_{name}"), shown);
     }

@@ -97,7 +97,7 @@ fn no_colour_is_used_where_none_is_wanted() {
         assert_eq!(coloured, None);
     }
     let mut model = lab(LARGE);
-    model.theme = Theme::COLOUR;
+    model.theme = Theme::Dark;
     let terminal = screen(&model);
     assert!(
         terminal
@@ -105,7 +105,7 @@ fn no_colour_is_used_where_none_is_wanted() {
             .buffer()
             .content()
             .iter()
-            .any(|c| c.fg == Color::Red)
+            .any(|c| c.fg != Color::Reset)
     );
 }
 

@@ -103,7 +103,7 @@ impl WebLab {
             settings: settings.collect::<Result<_, _>>()?,
         });
         // Listing the catalog parses every scenario, so it waits until the reader asks for it.
-        let mut model = Model::new(Vec::new(), size, Theme::COLOUR);
+        let mut model = Model::new(Vec::new(), size, Theme::Dark);
         model.came_from_catalog = false;
         host.open(&mut model, &link.scenario, link.seed)?;
         if let Some(step) = link.step {
@@ -136,7 +136,7 @@ impl WebLab {
             Request::Tick(micros) => Some(Input::Tick(Duration::from_micros(micros))),
             Request::Catalog => {
                 let library = CatalogLibrary::default();
-                self.model = Model::new(library.entries(), self.model.size, Theme::COLOUR);
+                self.model = Model::new(library.entries(), self.model.size, Theme::Dark);
                 self.host = Host::new(library);
                 self.settings.clear();
                 None

@@ -92,8 +92,10 @@ pub(super) fn lab(folder: &Folder, run: &Run, at: Option<Span>) -> anyhow::Resul
     let mut model = Model::new(
         Vec::new(),
         SMALLEST,
-        Theme {
-            colour: colours_are_wanted(),
+        if colours_are_wanted() {
+            Theme::Dark
+        } else {
+            Theme::Mono
         },
     );
     model.came_from_catalog = false;
