@@ -7,6 +7,7 @@ mod cli;
 mod compare;
 mod course;
 mod families;
+mod pictures;
 mod predict;
 mod store;
 mod store_kills;

@@ -4,133 +4,30 @@
 //! from right to left need more than that; an SVG leaves them to its viewer.
 
 use seedbed_scenarios::draw::{Anchor, Area, Look, Paint, Pen, Picture, Point, Shape, Theme};
-use ttf_parser::{Face, GlyphId, OutlineBuilder};
-use zeno::{Command, Join, Mask, PathBuilder, Stroke, Style, Transform};
+use ttf_parser::{Face, GlyphId};
+use zeno::{Command, Join, PathBuilder, Stroke, Style};
+
+use crate::picture::raster::{Outline, Pixels, font};
 
 /// Pixels for a unit of the picture.
 const SCALE: f32 = 2.0;
+/// A larger picture would need too much memory.
+const SIDE_PIXELS_MAX: usize = 65_535;
 
 /// The bytes of a PNG file.
 pub(super) fn encode(picture: &Picture, theme: Theme) -> anyhow::Result<Vec<u8>> {
-    Ok(paint(picture.size(), picture.shapes(theme))?.file())
-}
-
-/// What is painted so far, in lines from top to bottom.
-struct Pixels {
-    wide: usize,
-    high: usize,
-    /// Red, green, blue and opacity; the colours are multiplied with the opacity.
-    colours: Vec<[u8; 4]>,
-}
-
-impl Pixels {
-    fn new((width, height): (f64, f64)) -> anyhow::Result<Self> {
-        /// In both directions: readers of PNG need not take more than 31 bits, and nobody has the memory for that.
-        const LONGEST: f64 = 65_535.0;
-        let pixels = |length: f64| (length * f64::from(SCALE)).ceil();
-        if pixels(width).max(pixels(height)) > LONGEST {
-            anyhow::bail!("the diagram is too large for a PNG");
-        }
-        let (wide, high) = (pixels(width) as usize, pixels(height) as usize);
-        Ok(Self {
-            wide,
-            high,
-            colours: vec![[0; 4]; wide * high],
-        })
-    }
-
-    /// Paints what lies within a path, or its line, in a colour for each column.
-    fn paint(&mut self, path: &[Command], style: Style<'_>, colour: impl Fn(f32) -> Paint) {
-        let (mask, place) = Mask::new(path)
-            .style(style)
-            .transform(Some(Transform::scale(SCALE, SCALE)))
-            .render();
-        let lines = mask.chunks(place.width.max(1) as usize);
-        let paints: Vec<Paint> = (0..place.width)
-            .map(|column| colour((place.left as f32 + column as f32 + 0.5) / SCALE))
-            .collect();
-        for (line, y) in lines.zip(place.top..) {
-            let Some(y) = usize::try_from(y).ok().filter(|y| *y < self.high) else {
-                continue;
-            };
-            for ((&cover, paint), x) in line.iter().zip(&paints).zip(place.left..) {
-                // Nobody tells more than sixteen steps of an edge apart, and with all of them the file is twice as large.
-                let cover = cover.saturating_add(8) / 17 * 17;
-                if cover == 0 || x < 0 || x as usize >= self.wide {
-                    continue;
-                }
-                let colour = &mut self.colours[y * self.wide + x as usize];
-                *colour = over(*colour, paint, cover);
-            }
-        }
-    }
-
-    /// Pixels as a PNG file (W3C, *Portable Network Graphics Specification*, third edition, 2025).
-    fn file(&self) -> Vec<u8> {
-        /// Bits for each of red, green, blue and opacity; the one compression, the one set of filters, lines from top to bottom.
-        const FORMAT: [u8; 5] = [8, 6, 0, 0, 0];
-        /// Each line begins with what is done to it before it is packed: nothing. Lines and letters are smallest so.
-        const AS_IT_IS: u8 = 0;
-        const LEVEL: u8 = 6;
-        let mut lines = Vec::with_capacity((4 * self.wide + 1) * self.high);
-        for colours in self.colours.chunks(self.wide) {
-            lines.push(AS_IT_IS);
-            lines.extend(colours.iter().flat_map(|it| divided(*it)));
-        }
-        let size = [self.wide, self.high].map(|pixels| (pixels as u32).to_be_bytes());
-        let mut file = b"\x89PNG\r\n\x1a\n".to_vec();
-        push_chunk(&mut file, b"IHDR", &[size.as_flattened(), &FORMAT].concat());
-        let packed = miniz_oxide::deflate::compress_to_vec_zlib(&lines, LEVEL);
-        push_chunk(&mut file, b"IDAT", &packed);
-        push_chunk(&mut file, b"IEND", &[]);
-        file
-    }
-}
-
-fn push_chunk(file: &mut Vec<u8>, kind: &[u8; 4], data: &[u8]) {
-    let length = u32::try_from(data.len()).expect("a picture is smaller than 4 GiB");
-    file.extend(length.to_be_bytes());
-    let from = file.len();
-    file.extend(kind);
-    file.extend(data);
-    let checksum = crc32fast::hash(&file[from..]);
-    file.extend(checksum.to_be_bytes());
-}
-
-/// A colour that covers a part of what is below (Porter and Duff, *Compositing Digital Images*, SIGGRAPH 1984).
-fn over(below: [u8; 4], paint: &Paint, cover: u8) -> [u8; 4] {
-    let [red, green, blue] = paint.rgb;
-    let opacity = (f64::from(cover) * paint.opacity).round() as u32;
-    let mix = |above: u8, below: u8| {
-        ((u32::from(above) * opacity + u32::from(below) * (255 - opacity) + 127) / 255) as u8
-    };
-    match opacity {
-        255 => [red, green, blue, 255],
-        _ => [
-            mix(red, below[0]),
-            mix(green, below[1]),
-            mix(blue, below[2]),
-            mix(255, below[3]),
-        ],
-    }
-}
-
-/// A colour as files have it, not multiplied with its opacity.
-fn divided(colour: [u8; 4]) -> [u8; 4] {
-    let opacity = u32::from(colour[3]);
-    match opacity {
-        0 | 255 => colour,
-        _ => {
-            let [red, green, blue, _] =
-                colour.map(|it| ((u32::from(it) * 255 + opacity / 2) / opacity).min(255) as u8);
-            [red, green, blue, colour[3]]
-        }
-    }
+    Ok(paint(picture.size(), picture.shapes(theme))?.to_png())
 }
 
 /// Paints shapes on top of each other.
 fn paint(size: (f64, f64), shapes: impl Iterator<Item = (Look, Shape)>) -> anyhow::Result<Pixels> {
-    let mut pixels = Pixels::new(size)?;
+    let [width, height] =
+        [size.0, size.1].map(|length| (length * f64::from(SCALE)).ceil() as usize);
+    anyhow::ensure!(
+        width.max(height) <= SIDE_PIXELS_MAX,
+        "the diagram is too large for a PNG"
+    );
+    let mut pixels = Pixels::new(width, height, SCALE);
     let fonts = Fonts::new();
     for (look, shape) in shapes {
         let path = path_of(&shape, &look, &fonts);
@@ -272,10 +169,9 @@ struct Fonts {
 
 impl Fonts {
     fn new() -> Self {
-        let face = |bytes| Face::parse(bytes, 0).expect("the font that comes along is whole");
         Self {
-            regular: face(dejavu::sans::regular()),
-            bold: face(dejavu::sans::bold()),
+            regular: font(dejavu::sans::regular()),
+            bold: font(dejavu::sans::bold()),
         }
     }
 }
@@ -341,47 +237,6 @@ fn kerning(font: &Face<'_>, left: GlyphId, right: GlyphId) -> f32 {
     found.map_or(0.0, f32::from)
 }
 
-/// Takes the outline of a letter from its font, where up is up, to its place in a picture.
-struct Outline<'a> {
-    path: &'a mut Vec<Command>,
-    x: f32,
-    y: f32,
-    scale: f32,
-}
-
-impl Outline<'_> {
-    fn place(&self, x: f32, y: f32) -> (f32, f32) {
-        (self.x + x * self.scale, self.y - y * self.scale)
-    }
-}
-
-impl OutlineBuilder for Outline<'_> {
-    fn move_to(&mut self, x: f32, y: f32) {
-        let to = self.place(x, y);
-        self.path.move_to(to);
-    }
-
-    fn line_to(&mut self, x: f32, y: f32) {
-        let to = self.place(x, y);
-        self.path.line_to(to);
-    }
-
-    fn quad_to(&mut self, x1: f32, y1: f32, x: f32, y: f32) {
-        let (handle, to) = (self.place(x1, y1), self.place(x, y));
-        self.path.quad_to(handle, to);
-    }
-
-    fn curve_to(&mut self, x1: f32, y1: f32, x2: f32, y2: f32, x: f32, y: f32) {
-        let (first, second) = (self.place(x1, y1), self.place(x2, y2));
-        let to = self.place(x, y);
-        self.path.curve_to(first, second, to);
-    }
-
-    fn close(&mut self) {
-        self.path.close();
-    }
-}
-
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -414,14 +269,14 @@ mod tests {
     /// The colour at a place of the picture, where anything is painted.
     fn at(pixels: &Pixels, x: f64, y: f64) -> Option<[u8; 3]> {
         let pixel = |length: f64| (length * f64::from(SCALE)) as usize;
-        let colour = pixels.colours[pixel(y) * pixels.wide + pixel(x)];
+        let colour = pixels.colours[pixel(y) * pixels.width + pixel(x)];
         let [red, green, blue, opacity] = colour;
         (opacity == 255).then_some([red, green, blue])
     }
 
     /// The area that encloses everything that is painted.
     fn inked(pixels: &Pixels) -> Area {
-        let wide = pixels.wide;
+        let wide = pixels.width;
         let colours = pixels.colours.iter().enumerate();
         let inked = colours.filter(|(_, colour)| colour[3] > 0);
         let places: Vec<(usize, usize)> = inked.map(|(at, _)| (at % wide, at / wide)).collect();
