@@ -6,6 +6,7 @@ mod columns;
 mod leaders;
 mod section;
 mod storage;
+mod sweep;
 
 use std::sync::Arc;
 
@@ -19,6 +20,7 @@ pub use section::{MarkView, PlacesView, SectionView, Shown};
 pub use storage::{
     EventView, InsideView, PageView, Ratio, ShapeView, StorageView, TreeLevelView, TreeView, bytes,
 };
+pub use sweep::{FailingSeedView, GuaranteeCountView, HistogramView, SweepView};
 
 /// What part of a run a view is asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -62,9 +62,23 @@ impl Simulation {
         &self.name
     }
 
+    /// Its scenario.
+    pub fn scenario(&self) -> &Scenario {
+        &self.scenario
+    }
+
+    /// Whether it runs with a planted bug, which no scenario file can ask for.
+    pub fn has_bug(&self) -> bool {
+        self.bug.is_some()
+    }
+
     /// Opens a run at its beginning.
     pub fn open(&self, seed: u64, keep: Keep) -> Box<dyn Session> {
-        let mut scenario = self.scenario.clone();
+        self.open_changed(self.scenario.clone(), seed, keep)
+    }
+
+    /// Opens a changed scenario with the same planted bug.
+    pub fn open_changed(&self, mut scenario: Scenario, seed: u64, keep: Keep) -> Box<dyn Session> {
         match self.bug {
             Some(Bug::Replication(planted)) => {
                 return session::open_with_bug(&self.name, scenario, Seed(seed), keep, planted);

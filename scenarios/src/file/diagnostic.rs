@@ -47,6 +47,11 @@ pub struct Diagnostic {
 }
 
 impl Diagnostic {
+    /// A mistake at `span` of a file's `text`, for files that other crates read.
+    pub fn new(file: &str, text: &str, span: Range<usize>, message: &str) -> Self {
+        locate(file, text, Problem::new(span, message))
+    }
+
     /// The same as it prints, with ANSI colours.
     pub fn coloured(&self) -> String {
         self.render(&Renderer::styled())

@@ -37,7 +37,7 @@ use std::any::Any;
 use std::sync::Arc;
 
 use seedbed_sim::lockstep::Heard;
-use seedbed_sim::{Fault, FaultId, Instant, MessageSent, NodeId, Seed, TraceLevel};
+use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Seed, TraceLevel};
 
 use self::host::Hosted;
 use crate::bounds::{MeasureEntry, Subject};
@@ -47,7 +47,7 @@ use crate::history::{History, Operation};
 use crate::nemesis::Kind;
 use crate::report::Report;
 use crate::trace::TraceEvent;
-use crate::view::{AnomalyView, LogLine, View, Window};
+use crate::view::{AnomalyView, LogLine, OperationView, View, Window};
 
 /// What a person did to a run that the scenario did not.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -96,6 +96,32 @@ pub trait Session: Send {
 
     /// Goes to the last step at or before `at`, forwards or backwards.
     fn seek_time(&mut self, at: Instant);
+
+    /// Goes to just after the step that records `event`, forwards or backwards.
+    fn seek_event(&mut self, event: EventId) {
+        self.seek(0);
+        while self.event_count() < event.0 && self.step() {}
+    }
+
+    /// The number of events so far, which is also the id of the latest.
+    fn event_count(&self) -> u64 {
+        self.view(Window::plain(self.now(), self.now())).events
+    }
+
+    /// One event of the trace in words; `None` if it has not happened or was not kept.
+    fn event_line(&self, event: EventId) -> Option<LogLine> {
+        self.trace().find(|line| line.event == event)
+    }
+
+    /// The number of operations invoked so far.
+    fn operation_count(&self) -> usize {
+        self.history().operation_count()
+    }
+
+    /// One operation as views show it, by its index in order of invocation.
+    fn operation_view(&self, _index: usize) -> Option<OperationView> {
+        None
+    }
 
     /// Injects or lifts a fault now. Returns the fault's id, or why it makes no sense (an unknown node, a fault that
     /// was lifted already).

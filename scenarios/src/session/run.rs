@@ -5,7 +5,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
 use seedbed_sim::lockstep::Heard;
-use seedbed_sim::{Fault, FaultId, Instant, MessageSent, NodeId, TraceLevel};
+use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, TraceLevel};
 
 use super::checkpoints::Checkpoints;
 use super::core::Core;
@@ -16,11 +16,11 @@ use super::reports::{Telling, report};
 use super::storage::look;
 use super::{Asked, Injection, Session, event_text, events, judgement, views};
 use crate::bounds::{self, RunSeen};
-use crate::history::{History, Operation};
+use crate::history::{History, Operation, OperationId};
 use crate::nemesis::{self, Kind};
 use crate::report::Report;
 use crate::trace::TraceEvent;
-use crate::view::{AnomalyView, LogLine, View, Window};
+use crate::view::{AnomalyView, LogLine, OperationView, View, Window};
 
 /// What a person did, as which step and when.
 #[derive(Clone, Debug)]
@@ -183,6 +183,32 @@ impl<P: Hosted> Session for Run<P> {
         // A checkpoint of this very instant may stand in the middle of it: all steps of the instant are wanted.
         self.jump(at < self.now(), |core| core.world.now() <= at);
         self.run_until(at);
+    }
+
+    fn seek_event(&mut self, event: EventId) {
+        let is_before = |core: &Core<P>| core.world.trace().count() < event.0;
+        self.jump(!is_before(&self.core), is_before);
+        while is_before(&self.core) && self.advance(Instant::NEVER) {}
+    }
+
+    fn event_count(&self) -> u64 {
+        self.core.world.trace().count()
+    }
+
+    fn event_line(&self, event: EventId) -> Option<LogLine> {
+        views::log_line(&self.plan, &self.core, event)
+    }
+
+    fn operation_count(&self) -> usize {
+        self.core.lifecycle.history.operation_count()
+    }
+
+    fn operation_view(&self, index: usize) -> Option<OperationView> {
+        (index < self.operation_count()).then(|| {
+            let id = OperationId(index as u32);
+            let operation = self.core.lifecycle.history.operation(id);
+            views::operation_view(operation, self.core.in_witness.contains(&id))
+        })
     }
 
     fn propose(&self, kind: &Kind, node: NodeId, number: u64) -> Option<(Fault, String)> {

@@ -218,7 +218,7 @@ fn operation_views<P: Hosted>(core: &Core<P>, window: Window) -> Vec<OperationVi
     views
 }
 
-fn operation_view(operation: &Operation, in_witness: bool) -> OperationView {
+pub(super) fn operation_view(operation: &Operation, in_witness: bool) -> OperationView {
     let completed = operation.completed.as_ref();
     let (state, ending) = match completed.map(|completed| &completed.completion) {
         None => (OperationState::Open, None),
@@ -282,7 +282,7 @@ fn message_views<P: Hosted>(core: &Core<P>) -> Vec<MessageView> {
     soonest.map(message).collect()
 }
 
-fn log_line<P: Hosted>(plan: &Plan, core: &Core<P>, event: EventId) -> Option<LogLine> {
+pub(super) fn log_line<P: Hosted>(plan: &Plan, core: &Core<P>, event: EventId) -> Option<LogLine> {
     let trace = core.world.trace();
     let record = trace.get(event)?;
     let note = || {

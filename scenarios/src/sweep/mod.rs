@@ -32,6 +32,7 @@
 //! something does not happen is what chooses among designs.
 
 mod line;
+mod live;
 pub mod merge;
 mod order;
 mod reader;
@@ -47,6 +48,7 @@ pub use crate::report::replay_command;
 pub use line::{
     FailoverMeasure, Header, LagMeasure, LatencyMeasure, Line, Measures, Outcome, SCHEMA,
 };
+pub use live::LiveSweep;
 pub use order::Order;
 pub use reader::Reader;
 pub use run::{Opener, Ran, Repeat, run};

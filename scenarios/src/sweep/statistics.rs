@@ -99,6 +99,22 @@ impl Spread {
         self.max
     }
 
+    pub(super) fn min(&self) -> u64 {
+        self.histogram.min()
+    }
+
+    /// Counts the values in equally wide bins from the minimum to the maximum. Uses fewer bins where the range is narrower.
+    pub(super) fn bins(&self, bins_max: u64) -> Vec<u64> {
+        let min = self.min();
+        let width = (self.max - min) / bins_max + 1;
+        let bin = |value: u64| ((value.min(self.max) - min) / width) as usize;
+        let mut bins = vec![0; bin(self.max) + 1];
+        for recorded in self.histogram.iter_recorded() {
+            bins[bin(recorded.value_iterated_to())] += recorded.count_at_value();
+        }
+        bins
+    }
+
     pub(super) fn quantile(&self, q: f64) -> u64 {
         self.histogram.value_at_quantile(q).min(self.max)
     }
@@ -107,6 +123,16 @@ impl Spread {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn bins_are_equally_wide_and_count_every_value() {
+        let mut spread = Spread::default();
+        for value in [10, 10, 11, 14, 17] {
+            spread.add(value);
+        }
+        assert_eq!(spread.bins(4), [3, 0, 1, 1]);
+        assert_eq!(spread.bins(100), [2, 1, 0, 0, 1, 0, 0, 1]);
+    }
 
     fn close(found: f64, wanted: f64) {
         assert!((found - wanted).abs() < 5e-5, "{found} is not {wanted}");

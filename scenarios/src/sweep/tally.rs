@@ -202,6 +202,11 @@ impl Tally {
         }
     }
 
+    /// The distribution behind each of [`Summary::spreads`], in the same order.
+    pub(super) fn spreads(&self) -> impl Iterator<Item = &Spread> {
+        self.spreads.values()
+    }
+
     /// Whether a seed failed.
     pub fn has_failed(&self) -> bool {
         self.failing > 0

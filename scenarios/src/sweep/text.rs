@@ -177,7 +177,7 @@ fn spreads(out: &mut String, summary: &Summary) {
     }
 }
 
-fn quantity(row: &SpreadRow, value: u64) -> String {
+pub(super) fn quantity(row: &SpreadRow, value: u64) -> String {
     match row.unit {
         // Percentiles are known to three digits: more would be noise.
         "ns" => millis(value),
