@@ -5,6 +5,7 @@ mod boxes;
 mod columns;
 mod leaders;
 mod section;
+mod settings;
 mod storage;
 mod sweep;
 
@@ -17,6 +18,7 @@ pub use boxes::{BarsView, FactView, PartKind, PartView, RowView};
 pub use columns::{Cell, Columns};
 pub use leaders::ReignView;
 pub use section::{MarkView, PlacesView, SectionView, Shown};
+pub use settings::{SettingView, ValueView};
 pub use storage::{
     EventView, InsideView, PageView, Ratio, ShapeView, StorageView, TreeLevelView, TreeView, bytes,
 };

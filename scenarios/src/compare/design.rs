@@ -4,8 +4,10 @@ use std::str::FromStr;
 
 use serde::Serialize;
 
-use crate::file::settings::{self, Place, Settings, Unknown, change};
-use crate::file::{self, Scenario, ScenarioErrors};
+use crate::file::edit::{self, Assignment, EditError};
+use crate::file::settings::document::Action;
+use crate::file::settings::{self, Unknown};
+use crate::file::{Scenario, ScenarioErrors};
 
 /// The most designs that one comparison has.
 pub const DESIGNS_MAX: usize = 12;
@@ -13,9 +15,9 @@ pub const DESIGNS_MAX: usize = 12;
 /// A setting and the values to try: `cluster.heartbeat=20ms,50ms`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
-    /// Its name, short or whole.
+    /// Its name, short or whole. A final `+` appends to an array.
     pub name: String,
-    /// The values, each as TOML.
+    /// The values, each as TOML. An empty one removes the setting.
     pub values: Vec<String>,
 }
 
@@ -26,10 +28,17 @@ impl FromStr for Setting {
         let (name, values) = text.split_once('=').ok_or(
             "expected a setting, an equals sign and its values, such as heartbeat=20ms,50ms",
         )?;
-        let values = split(values).into_iter().map(settings::read_value);
+        let values = if values.trim().is_empty() {
+            vec![String::new()]
+        } else {
+            split(values)
+                .into_iter()
+                .map(settings::read_value)
+                .collect::<Result<_, _>>()?
+        };
         Ok(Self {
             name: name.trim().to_owned(),
-            values: values.collect::<Result<_, _>>()?,
+            values,
         })
     }
 }
@@ -64,9 +73,9 @@ fn split(text: &str) -> Vec<&str> {
 /// A setting as a design has it.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Chosen {
-    /// Its place in the file: `cluster.heartbeat`.
+    /// Its place in the file: `cluster.heartbeat`. It ends in `+` if the value was appended.
     pub setting: String,
-    /// Its value, in TOML.
+    /// Its value, in TOML; empty if it was removed.
     pub value: String,
 }
 
@@ -92,6 +101,9 @@ pub enum DesignError {
     /// A setting that there is not.
     #[error(transparent)]
     Unknown(#[from] Unknown),
+    /// An assignment does not fit the place that it names.
+    #[error("{0}")]
+    Assignment(String),
     /// The changed file is wrong.
     #[error(transparent)]
     Wrong(#[from] ScenarioErrors),
@@ -111,19 +123,13 @@ pub enum DesignError {
 ///
 /// # Errors
 /// When a setting is unknown, a changed file is wrong, or there are too many designs, or two that are the same.
-///
-/// # Panics
-/// When something is wrong with the file itself, which was read before.
 pub fn designs(name: &str, text: &str, wanted: &[Setting]) -> Result<Vec<Design>, DesignError> {
-    let known = Settings::of(text);
     let count = wanted.iter().fold(1_usize, |count, setting| {
         count.saturating_mul(setting.values.len())
     });
     if count > DESIGNS_MAX {
         return Err(DesignError::TooMany(count));
     }
-    let places = wanted.iter().map(|setting| known.find(&setting.name));
-    let places: Vec<Place> = places.collect::<Result<_, _>>()?;
     let mut combinations: Vec<Vec<&str>> = vec![Vec::new()];
     for setting in wanted {
         let shorter = std::mem::take(&mut combinations);
@@ -141,7 +147,7 @@ pub fn designs(name: &str, text: &str, wanted: &[Setting]) -> Result<Vec<Design>
         designs.push(design(name, text, &[], &[])?);
     }
     for values in &combinations {
-        designs.push(design(name, text, &places, values)?);
+        designs.push(design(name, text, wanted, values)?);
     }
     for (index, one) in designs.iter().enumerate() {
         let same = designs[..index]
@@ -149,6 +155,9 @@ pub fn designs(name: &str, text: &str, wanted: &[Setting]) -> Result<Vec<Design>
             .position(|it| it.scenario == one.scenario);
         if let Some(same) = same {
             let what = match one.chosen.last() {
+                Some(last) if last.value.is_empty() => {
+                    format!("{} has its default in both", last.setting)
+                }
                 Some(last) => format!("{} is {} in both", last.setting, last.value),
                 None => "nothing was set".to_owned(),
             };
@@ -162,51 +171,64 @@ pub fn designs(name: &str, text: &str, wanted: &[Setting]) -> Result<Vec<Design>
 ///
 /// # Errors
 /// When a setting is unknown or has several values, or the changed file is wrong.
-///
-/// # Panics
-/// When something is wrong with the file itself, which was read before.
 pub fn changed(name: &str, text: &str, wanted: &[Setting]) -> Result<Design, DesignError> {
-    let known = Settings::of(text);
-    let (mut places, mut values) = (Vec::new(), Vec::new());
+    let mut values = Vec::new();
     for setting in wanted {
         let [value] = setting.values.as_slice() else {
             let count = setting.values.len();
             return Err(DesignError::Several(setting.name.clone(), count));
         };
-        places.push(known.find(&setting.name)?);
         values.push(value.as_str());
     }
-    Ok(design(name, text, &places, &values)?)
+    design(name, text, wanted, &values)
 }
 
 fn design(
     name: &str,
     text: &str,
-    places: &[Place],
+    settings: &[Setting],
     values: &[&str],
-) -> Result<Design, ScenarioErrors> {
-    let chosen = places.iter().zip(values).map(|(place, value)| Chosen {
-        setting: place.to_string(),
-        value: (*value).to_owned(),
-    });
-    let chosen: Vec<Chosen> = chosen.collect();
-    let text = change(text, places.iter().zip(values.iter().copied()));
-    let settings: Vec<String> = chosen.iter().map(Chosen::to_string).collect();
-    let name = match settings.is_empty() {
-        true => name.to_owned(),
-        false => format!("{name} with {}", settings.join(", ")),
-    };
-    let scenario = file::parse(&name, &text)?;
+) -> Result<Design, DesignError> {
+    let mut assignments = settings
+        .iter()
+        .zip(values)
+        .map(|(setting, value)| Assignment::parse(&format!("{}={value}", setting.name)))
+        .collect::<Result<Vec<_>, _>>()?;
+    let (text, scenario) = edit::apply_parsed(name, text, &mut assignments)?;
+    let chosen = assignments
+        .into_iter()
+        .zip(values)
+        .map(|(it, value)| Chosen {
+            setting: match it.action {
+                Action::Append(_) => it.path + "+",
+                Action::Set(_) | Action::Remove => it.path,
+            },
+            value: (*value).to_owned(),
+        });
     Ok(Design {
-        chosen,
+        chosen: chosen.collect(),
         text,
         scenario,
     })
 }
 
+impl From<EditError> for DesignError {
+    fn from(error: EditError) -> Self {
+        match error {
+            EditError::Unknown(unknown) => Self::Unknown(unknown),
+            EditError::Invalid(errors) => Self::Wrong(errors),
+            EditError::Assignment { .. } => Self::Assignment(error.to_string()),
+        }
+    }
+}
+
 impl std::fmt::Display for Chosen {
     /// `cluster.heartbeat = "20ms"`
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "{} = {}", self.setting, self.value)
+        match self.setting.strip_suffix('+') {
+            Some(array) => write!(f, "{array} += {}", self.value),
+            None if self.value.is_empty() => write!(f, "{} removed", self.setting),
+            None => write!(f, "{} = {}", self.setting, self.value),
+        }
     }
 }

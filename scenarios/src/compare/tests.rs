@@ -73,7 +73,8 @@ fn values_are_parted_at_commas_outside_of_brackets_and_quotes() {
         ["{ b = 1, c = [1, 2] }", "\"x\""]
     );
     assert_eq!(values(r#"a="x,\",y",'z,"'"#), [r#""x,\",y""#, "'z,\"'"]);
-    for wrong in ["a", "a=", "a=1,,2", "a=1,"] {
+    assert_eq!(values("a="), [""], "no value removes the setting");
+    for wrong in ["a", "a=,", "a=1,,2", "a=1,"] {
         assert!(wrong.parse::<Setting>().is_err(), "{wrong}");
     }
 }

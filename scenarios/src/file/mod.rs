@@ -188,6 +188,10 @@
 //! at_least = 3.0                   # in the measure's unit; one of the two at least
 //! at_most = 8.0
 //! times_that_of = "follower-1"     # optional: times what is measured at that replica
+//!
+//! [[suggestion]]                   # optional: a change that the lab offers
+//! title = "Read from the leader"
+//! set = ["routing=leader"]
 //! ```
 //!
 //! The book's scenario reference lists every field. Its tables come from [`mod@reference`].
@@ -201,6 +205,7 @@ pub(crate) mod diagnostic;
 mod disk;
 mod disk_faults;
 pub(crate) mod duration;
+pub mod edit;
 pub(crate) mod engine;
 mod fault;
 mod format;
@@ -220,6 +225,7 @@ mod schema;
 pub(crate) mod script;
 pub mod settings;
 mod sites;
+mod suggestions;
 mod switchover;
 mod synonyms;
 mod timeline;
@@ -256,6 +262,8 @@ pub const REPLICAS_MAX: usize = 1_000;
 pub const PHI_MAX: u32 = 16;
 /// The most planned switchovers.
 pub const SWITCHOVERS_MAX: usize = 1_000;
+/// The most suggestions: one for each digit key.
+pub const SUGGESTIONS_MAX: usize = 9;
 /// The most services.
 pub const SERVICES_MAX: usize = 100;
 /// The most clients, those of loads included.
@@ -426,12 +434,14 @@ fn read_root(root: Table<'_>, protocols: &Catalog) -> Option<Scenario> {
     let messages = message::read_messages(&root, protocol, &names);
     let doings = timeline::doings(&steps, &loads);
     let (expectations, bounds) = timeline::read_expectations(&root, &doings, &names, &loads);
+    let suggestions = suggestions::read(&root);
     root.finish();
     Some(Scenario {
         title: title?.to_owned(),
         chapter: chapter.to_owned(),
         teaches: teaches.to_owned(),
         try_next: try_next.to_owned(),
+        suggestions,
         duration: stated?,
         settle,
         cluster: cluster?,

@@ -39,6 +39,8 @@ pub struct Scenario {
     pub teaches: String,
     /// What to change in the file (or in the interface) to see it come out differently. May be empty.
     pub try_next: String,
+    /// Changes that the lab offers, the most instructive first. They do not affect the run.
+    pub suggestions: Vec<Suggestion>,
     /// How long the scenario itself runs. Then faults are lifted, no more operations begin, and the cluster settles.
     pub duration: Span,
     /// The most that healing and settling may take before convergence is given up as not judged.
@@ -80,6 +82,7 @@ impl Scenario {
             chapter: String::new(),
             teaches: String::new(),
             try_next: String::new(),
+            suggestions: Vec::new(),
             duration: Span::from_secs(100 * 365 * 86_400),
             settle: Span::ZERO,
             cluster,
@@ -212,6 +215,15 @@ impl Scenario {
 /// The id of the node with this index. Files hold far fewer than 2³² nodes.
 pub(crate) fn node_id(index: usize) -> NodeId {
     NodeId(u32::try_from(index).expect("scenario files bound the number of nodes"))
+}
+
+/// A change to a scenario that is worth trying.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Suggestion {
+    /// A short imperative: `Read from the leader`.
+    pub title: String,
+    /// The assignments, as [`edit::apply`](super::edit::apply) takes them; never empty.
+    pub set: Vec<String>,
 }
 
 /// How the cluster works.

@@ -84,6 +84,7 @@ fn limits() -> String {
         ("operations of one load", file::LOAD_OPERATIONS_MAX),
         ("bytes that one load writes", file::LOAD_BYTES_MAX),
         ("switchovers", file::SWITCHOVERS_MAX as u64),
+        ("suggestions", file::SUGGESTIONS_MAX as u64),
         ("nemeses", file::NEMESES_MAX as u64),
         ("faults, planned or per nemesis", file::FAULTS_MAX as u64),
         ("links that all faults affect", file::FAULT_LINKS_MAX as u64),

@@ -14,7 +14,7 @@
 //! A `default` in backticks is a TOML value, and a test compares it with what the reader does. `values` replaces the inferred type
 //! in the book, for fields whose range depends on the rest of the file.
 
-use toml_edit::{DocumentMut, Item};
+use toml_edit::{DocumentMut, Item, Value};
 
 const SOURCES: [&str; 2] = [
     include_str!("fields.toml"),
@@ -41,6 +41,12 @@ impl FieldDoc {
             default,
             values: None,
         }
+    }
+
+    /// The default, if it is a value and not a phrase.
+    pub(crate) fn default_value(&self) -> Option<Value> {
+        let default = self.default.as_ref()?;
+        default.strip_prefix('`')?.strip_suffix('`')?.parse().ok()
     }
 }
 

@@ -22,8 +22,9 @@ use std::fmt::Write as _;
 use seedbed_sim::{MessageFate, NodeId, ScheduledMessage, Span};
 
 use super::SCHEMA;
-use super::model::{Expectation, ExpectedVerdict, Scenario, Switchover};
+use super::model::{Expectation, ExpectedVerdict, Scenario, Suggestion, Switchover};
 use crate::checkers::{Term, Terms};
+pub(super) use network::link_differences;
 pub(super) use text::quoted as basic_string;
 use text::{Table, comment, duration, instant};
 
@@ -90,6 +91,7 @@ impl Writer<'_> {
             chapter,
             teaches,
             try_next,
+            suggestions,
             duration: runs_for,
             settle,
             cluster: _,
@@ -147,6 +149,12 @@ impl Writer<'_> {
         }
         for bound in bounds {
             bound::bound(bound).push_to(&mut out);
+        }
+        for Suggestion { title, set } in suggestions {
+            let mut table = Table::item("suggestion");
+            table.text("title", title);
+            table.plain("set", text::names(set.iter().map(String::as_str)));
+            table.push_to(&mut out);
         }
         out
     }

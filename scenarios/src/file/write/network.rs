@@ -83,6 +83,14 @@ impl Writer<'_> {
     }
 }
 
+/// The lines of a `[[link]]` for the fields in which `link` differs from `standard`.
+pub(crate) fn link_differences(link: &LinkSpec, standard: &LinkSpec) -> String {
+    let (mut table, mut out) = (Table::root(), String::new());
+    link_fields(&mut table, link, standard);
+    table.push_to(&mut out);
+    out
+}
+
 fn link_fields(table: &mut Table, link: &LinkSpec, standard: &LinkSpec) {
     let LinkSpec {
         delay,

@@ -264,6 +264,7 @@ fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: Asked) {
     scenario.chapter.clear();
     scenario.teaches.clear();
     scenario.try_next.clear();
+    scenario.suggestions.clear();
 }
 
 impl Shrunk {

@@ -7,24 +7,30 @@
 //! ```text
 //!   cluster.heartbeat           a field of a table
 //!   load.readers.think          of a table in an array, by its name
-//!   fault.2.until               or, where it has none, by its number
+//!   fault.2.until               or by its number
+//!   link.eu.us.delay            of the link between two nodes or sites
 //!   heartbeat                   short for the first: in the scenario itself, else in [cluster], else in [network], else in
 //!                               the one table that has such a field
 //! ```
 
+pub(crate) mod document;
+pub(super) mod implicit;
+pub(super) mod links;
+
+use std::collections::BTreeMap;
 use std::fmt;
-use std::ops::Range;
 
 use toml::de::{DeTable, DeValue};
-use toml_edit::{DocumentMut, InlineTable, Item, Key, Table, TableLike, Value};
+use toml_edit::{Key, Value};
 
 use super::diagnostic::Problems;
 use super::near::{nearest, quoted};
 use super::read_text;
+use document::{Action, Editor};
 
 /// A place in a scenario file: the tables on the way to it, and its field.
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Place(Vec<String>);
+pub struct Place(pub(super) Vec<String>);
 
 impl fmt::Display for Place {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
@@ -83,6 +89,12 @@ struct Known {
 /// Tables that short names are looked for in before all others.
 const PREFERRED: [&str; 2] = ["cluster", "network"];
 
+/// The most keys in a path. No setting is nested nearly as deep.
+const DEPTH_MAX: usize = 16;
+
+/// How many settings a misspelt name is compared with.
+const COMPARED_MAX: usize = 5_000;
+
 impl Settings {
     /// Those of a file in which nothing is wrong.
     pub fn of(text: &str) -> Self {
@@ -96,12 +108,12 @@ impl Settings {
         let problems = Problems::and_grammar();
         read_text(&text, &problems);
         let fields = problems.into_grammar().fields;
-        let mut paths = vec![(0..0, Vec::new())];
+        let mut paths = BTreeMap::from([((0, 0), Vec::new())]);
         if let Ok(tree) = DeTable::parse(&text) {
             walk(tree.get_ref(), &mut Vec::new(), &mut paths);
         }
         let known = fields.into_iter().filter_map(|(span, fields)| {
-            let (_, path) = paths.iter().find(|(place, _)| *place == span)?;
+            let path = paths.get(&(span.start, span.end))?;
             Some(Known {
                 path: path.clone(),
                 fields,
@@ -121,17 +133,33 @@ impl Settings {
     /// # Errors
     /// When there is none, or a short name could mean several.
     pub fn find(&self, given: &str) -> Result<Place, Unknown> {
-        let unknown = || Unknown::Nothing {
+        let place = self.find_field_or_table(given)?;
+        if self.is_array(&place.0[..place.0.len() - 1]) {
+            return Err(self.unknown(given));
+        }
+        Ok(place)
+    }
+
+    /// Like [`find`](Self::find), but the place may also be a whole table of an array, such as `fault.2`.
+    pub(super) fn find_field_or_table(&self, given: &str) -> Result<Place, Unknown> {
+        let keys = Key::parse(given)
+            .ok()
+            .filter(|keys| (1..=DEPTH_MAX).contains(&keys.len()))
+            .ok_or_else(|| self.unknown(given))?;
+        let mut path = self
+            .table_with(keys[0].get(), given)?
+            .ok_or_else(|| self.unknown(given))?;
+        path.extend(keys.iter().map(|key| key.get().to_owned()));
+        if links::split(&path).is_none() && !self.can_be(&path) {
+            return Err(self.unknown(given));
+        }
+        Ok(Place(path))
+    }
+
+    fn unknown(&self, given: &str) -> Unknown {
+        Unknown::Nothing {
             given: quoted(given),
             suggestion: self.nearest(given),
-        };
-        let keys = Key::parse(given).map_err(|_| unknown())?;
-        let keys: Vec<String> = keys.iter().map(|key| key.get().to_owned()).collect();
-        let mut path = self.table_with(&keys[0], given)?.ok_or_else(unknown)?;
-        path.extend(keys);
-        match self.can_be(&path) {
-            true => Ok(Place(path)),
-            false => Err(unknown()),
         }
     }
 
@@ -165,15 +193,20 @@ impl Settings {
             if let Some(table) = self.tables.iter().find(|it| it.path == before) {
                 return table.fields.contains(&next);
             }
-            // An array of tables, of which one is named.
-            let mut inside = self
-                .tables
-                .iter()
-                .filter(|it| it.path.len() > depth && depth > 0 && it.path[..depth] == *before);
-            let mut names = inside.by_ref().map(|it| it.path[depth].as_str()).peekable();
-            // It is a table in which something can be set, and nothing to be set itself.
-            names.peek().is_none() || (depth + 1 < path.len() && names.any(|name| name == next))
+            // The editor checks numbers, because earlier edits can change how many tables there are.
+            !self.is_array(before)
+                || next.parse::<usize>().is_ok()
+                || self
+                    .tables
+                    .iter()
+                    .any(|it| it.path.starts_with(&path[..=depth]))
         })
+    }
+
+    /// Whether the file has an array of tables at a path.
+    fn is_array(&self, path: &[String]) -> bool {
+        self.tables.iter().all(|it| it.path != path)
+            && self.tables.iter().any(|it| it.path.starts_with(path))
     }
 
     /// All of them.
@@ -189,6 +222,7 @@ impl Settings {
     fn nearest(&self, given: &str) -> Option<Place> {
         let texts: Vec<(Place, String)> = self
             .places()
+            .take(COMPARED_MAX)
             .map(|it| (it.clone(), it.to_string()))
             .collect();
         let last_of = |text: &str| text.rsplit('.').next().unwrap_or_default().to_owned();
@@ -211,12 +245,16 @@ impl Known {
 }
 
 /// Where each table of a file stands in its text, and how it is named.
-fn walk(table: &DeTable<'_>, path: &mut Vec<String>, found: &mut Vec<(Range<usize>, Vec<String>)>) {
+fn walk(
+    table: &DeTable<'_>,
+    path: &mut Vec<String>,
+    found: &mut BTreeMap<(usize, usize), Vec<String>>,
+) {
     for (key, value) in table {
         path.push(key.get_ref().to_string());
         match value.get_ref() {
             DeValue::Table(inner) => {
-                found.push((value.span(), path.clone()));
+                found.insert((value.span().start, value.span().end), path.clone());
                 walk(inner, path, found);
             }
             DeValue::Array(items) => {
@@ -226,7 +264,7 @@ fn walk(table: &DeTable<'_>, path: &mut Vec<String>, found: &mut Vec<(Range<usiz
                     };
                     let name = inner.get("name").and_then(|it| it.get_ref().as_str());
                     path.push(name.map_or_else(|| (index + 1).to_string(), str::to_owned));
-                    found.push((item.span(), path.clone()));
+                    found.insert((item.span().start, item.span().end), path.clone());
                     walk(inner, path, found);
                     path.pop();
                 }
@@ -259,79 +297,17 @@ pub fn read_value(typed: &str) -> Result<String, String> {
 /// The text of a file with some of its settings changed: each place with its value in TOML. Comments and all else stay.
 ///
 /// # Panics
-/// When the text or a value is not TOML.
+/// When the text or a value is not TOML, or a place is in an entry that its array lacks. For typed input, use
+/// [`edit::apply`](super::edit::apply).
 pub fn change<'a>(text: &str, changes: impl IntoIterator<Item = (&'a Place, &'a str)>) -> String {
-    let mut file: DocumentMut = text.parse().expect("the file was read before");
-    for (Place(path), value) in changes {
-        let value: Value = value.parse().expect("the value was read before");
-        put(file.as_table_mut(), path, value);
+    let changes: Vec<_> = changes.into_iter().collect();
+    let planned = changes.iter().map(|(place, _)| (*place).clone()).collect();
+    let mut editor = Editor::new(text, planned).expect("the file was read before");
+    for (place, value) in changes {
+        let value = value.parse().expect("the value was read before");
+        editor
+            .edit(place, &Action::Set(value))
+            .expect("the file has the place");
     }
-    file.to_string()
-}
-
-fn put(table: &mut dyn TableLike, path: &[String], value: Value) {
-    match path {
-        [] => {}
-        [field] => {
-            table.insert(field, Item::Value(value));
-        }
-        [next, rest @ ..] => {
-            if !table.contains_key(next) {
-                // `[network]`, or a table in the line of its field.
-                let whole = match PREFERRED.contains(&next.as_str()) {
-                    true => Item::Table(Table::new()),
-                    false => Item::Value(InlineTable::new().into()),
-                };
-                table.insert(next, whole);
-            }
-            let inside = table.get_mut(next).expect("it is there now");
-            put_inside(inside, rest, value);
-        }
-    }
-}
-
-fn put_inside(item: &mut Item, path: &[String], value: Value) {
-    let is_array = item.is_array_of_tables() || item.is_array();
-    if is_array && let [name, rest @ ..] = path {
-        if let Some(table) = named(item, name) {
-            put(table, rest, value);
-        }
-        return;
-    }
-    if !item.is_table_like() {
-        // Such as `"log"` in the place of `{ kind = "log" }`: whoever sets a part of it replaces the whole.
-        *item = Item::Value(InlineTable::new().into());
-    }
-    put(
-        item.as_table_like_mut().expect("it is one now"),
-        path,
-        value,
-    );
-}
-
-/// The table of an array that has this name or, where it has none, this number.
-fn named<'a>(array: &'a mut Item, wanted: &str) -> Option<&'a mut dyn TableLike> {
-    let is_it = |(index, table): (usize, &dyn TableLike)| {
-        let name = table.get("name").and_then(Item::as_str);
-        name.map_or_else(|| (index + 1).to_string() == wanted, |name| name == wanted)
-    };
-    match array {
-        Item::ArrayOfTables(tables) => {
-            let at = tables
-                .iter()
-                .enumerate()
-                .position(|(n, it)| is_it((n, it)))?;
-            tables.get_mut(at).map(|it| it as &mut dyn TableLike)
-        }
-        Item::Value(Value::Array(values)) => {
-            let is_at = |at: &usize| {
-                let table = values.get(*at).and_then(Value::as_inline_table);
-                table.is_some_and(|table| is_it((*at, table)))
-            };
-            let at = (0..values.len()).find(is_at)?;
-            let table = values.get_mut(at)?.as_inline_table_mut()?;
-            Some(table as &mut dyn TableLike)
-        }
-        _ => None,
-    }
+    editor.document.to_string()
 }

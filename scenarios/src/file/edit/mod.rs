@@ -1,0 +1,150 @@
+//! Changes a scenario by typed assignments, and lists the settings that can be changed.
+//!
+//! ```text
+//!   routing=leader                       sets a field; the value is TOML, or a bare word
+//!   node.follower-1.engine=lsm           also if the file only says `replicas = 3`
+//!   link.leader.follower-1.delay=5ms     both directions; also if the file has no such [[link]]
+//!   engine.memtable_bytes=4096           a field inside a shorthand: `engine = "lsm"` keeps its kind
+//!   fault.2=                             removes a field, a table or a whole array
+//!   fault+={ kind = "crash", … }         appends to an array
+//! ```
+//!
+//! [`settings`] resolves the paths and edits the text. Assignments take effect in order, so a removal renumbers the tables after it.
+//! Only the final text must be a valid scenario. The ordinary reader checks it, so a wrong value gets the same message as in a file.
+
+use std::fmt;
+
+use super::near::quoted;
+use super::settings::document::{Action, Editor};
+use super::settings::{self, Place, Settings, Unknown};
+use super::{Scenario, ScenarioErrors, parse};
+use crate::visible;
+
+/// Why assignments could not be applied.
+#[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
+pub enum EditError {
+    /// An assignment is malformed, or does not fit the place that it names.
+    #[error("{}: {}", quoted(.assignment), visible::line(.reason))]
+    Assignment {
+        /// The assignment, or its path.
+        assignment: String,
+        /// What is wrong, and what was expected.
+        reason: String,
+    },
+    /// A path names no setting, or several.
+    #[error(transparent)]
+    Unknown(#[from] Unknown),
+    /// The changed file is not a valid scenario.
+    #[error(transparent)]
+    Invalid(#[from] ScenarioErrors),
+}
+
+impl EditError {
+    /// The first problem in one line, without a position in the file.
+    pub fn summary(&self) -> String {
+        let Self::Invalid(errors) = self else {
+            return visible::line(&self.to_string()).into_owned();
+        };
+        let first = &errors.diagnostics()[0];
+        let expected = first.expected.as_ref().map(|it| format!("expected {it}"));
+        // The help comes before the list of alternatives, which a narrow screen may cut off.
+        let parts = [Some(first.message.clone()), first.help.clone(), expected];
+        let line = parts.into_iter().flatten().collect::<Vec<_>>().join("; ");
+        visible::line(&line.replace("?; expected", "? Expected")).into_owned()
+    }
+}
+
+/// Applies assignments to the text of a scenario. Returns the new text and its scenario. `name` is what errors call the file.
+///
+/// # Errors
+/// If an assignment is malformed or names no setting, or if the result is not a valid scenario.
+pub fn apply(
+    name: &str,
+    text: &str,
+    assignments: &[String],
+) -> Result<(String, Scenario), EditError> {
+    let assignments = assignments.iter().map(|typed| Assignment::parse(typed));
+    let mut assignments = assignments.collect::<Result<Vec<_>, _>>()?;
+    apply_parsed(name, text, &mut assignments)
+}
+
+/// Like [`apply`], and replaces each short path with the full one.
+pub(crate) fn apply_parsed(
+    name: &str,
+    text: &str,
+    assignments: &mut [Assignment],
+) -> Result<(String, Scenario), EditError> {
+    let settings = Settings::of(text);
+    let places: Vec<_> = assignments.iter().map(|it| it.place(&settings)).collect();
+    let editor = Editor::new(text, places.iter().flatten().cloned().collect());
+    let Some(mut editor) = editor.filter(|_| !assignments.is_empty()) else {
+        // If the text is not TOML, the reader says where.
+        return Ok((text.to_owned(), parse(name, text)?));
+    };
+    for (index, (assignment, place)) in assignments.iter_mut().zip(places).enumerate() {
+        let place = match place {
+            // An earlier assignment may have introduced the setting.
+            Err(_) if index > 0 => assignment.place(&Settings::of(&editor.document.to_string()))?,
+            place => place?,
+        };
+        assignment.path = place.to_string();
+        editor
+            .edit(&place, &assignment.action)
+            .map_err(|reason| refusal(&assignment.path, reason))?;
+    }
+    let text = editor.document.to_string();
+    let changes: Vec<String> = assignments.iter().map(Assignment::to_string).collect();
+    let scenario = parse(&format!("{name} with {}", changes.join(", ")), &text)?;
+    Ok((text, scenario))
+}
+
+/// `PATH=VALUE`, `PATH=` or `PATH+=VALUE`.
+pub(crate) struct Assignment {
+    pub(crate) path: String,
+    pub(crate) action: Action,
+}
+
+impl Assignment {
+    pub(crate) fn parse(typed: &str) -> Result<Self, EditError> {
+        let refuse = |reason: &str| refusal(typed, reason.to_owned());
+        let (path, value) = typed
+            .split_once('=')
+            .filter(|(path, _)| !path.trim().is_empty())
+            .ok_or_else(|| refuse("expected SETTING=VALUE, such as routing=leader"))?;
+        let read = || {
+            let toml = settings::read_value(value).map_err(|reason| refuse(&reason))?;
+            toml.parse().map_err(|_| refuse("expected a TOML value"))
+        };
+        let (path, action) = match path.trim().strip_suffix('+') {
+            Some(path) => (path, Action::Append(read()?)),
+            None if value.trim().is_empty() => (path, Action::Remove),
+            None => (path, Action::Set(read()?)),
+        };
+        let path = path.trim().to_owned();
+        Ok(Self { path, action })
+    }
+
+    fn place(&self, settings: &Settings) -> Result<Place, Unknown> {
+        match &self.action {
+            Action::Set(value) if !value.is_inline_table() => settings.find(&self.path),
+            _ => settings.find_field_or_table(&self.path),
+        }
+    }
+}
+
+impl fmt::Display for Assignment {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.action {
+            Action::Set(value) => write!(f, "{} = {value}", self.path),
+            Action::Append(value) => write!(f, "{} += {value}", self.path),
+            Action::Remove => write!(f, "{} removed", self.path),
+        }
+    }
+}
+
+fn refusal(assignment: &str, reason: String) -> EditError {
+    EditError::Assignment {
+        assignment: assignment.to_owned(),
+        reason,
+    }
+}

@@ -1,0 +1,125 @@
+//! Writes out what a file only implies, so that a part of it can be changed. The scenario stays the same.
+
+use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value};
+
+use super::Place;
+use super::document::{get, text_of};
+use crate::families;
+use crate::file::REPLICAS_MAX;
+use crate::file::reference::descriptions::Descriptions;
+
+/// Replaces `replicas = 3` with a `[[node]]` for each replica.
+pub(crate) fn list_nodes(document: &mut DocumentMut) {
+    let Some(names) = numbered_replicas(document) else {
+        return;
+    };
+    let cluster = &mut document["cluster"];
+    let position = cluster.as_table().and_then(Table::position);
+    let mut comments = cluster.as_table().and_then(comments_on_replicas);
+    if let Some(cluster) = cluster.as_table_like_mut() {
+        cluster.remove("replicas");
+    }
+    let mut nodes = ArrayOfTables::new();
+    for name in names {
+        let mut node = Table::new();
+        node.insert("name", toml_edit::value(name));
+        node.set_position(position);
+        if let Some(comments) = comments.take() {
+            node.decor_mut().set_prefix(comments);
+        }
+        nodes.push(node);
+    }
+    document.insert("node", Item::ArrayOfTables(nodes));
+}
+
+fn numbered_replicas(document: &DocumentMut) -> Option<Vec<String>> {
+    let cluster = document.get("cluster")?;
+    let count = usize::try_from(cluster.get("replicas")?.as_integer()?).ok()?;
+    if count > REPLICAS_MAX || document.get("node").is_some_and(|it| it.get(0).is_some()) {
+        return None;
+    }
+    let name = text_of(cluster, "protocol")?;
+    let (_, standard) = families::CATALOG.iter().find(|(it, _)| *it == name)?;
+    let protocol = standard();
+    let names = (0..count).map(|index| protocol.family().numbered_name(index));
+    Some(names.collect())
+}
+
+/// The comments above and after `replicas`, as lines to put before a table.
+fn comments_on_replicas(cluster: &Table) -> Option<String> {
+    let (key, count) = cluster.get_key_value("replicas")?;
+    let around = [
+        key.leaf_decor().prefix(),
+        count.as_value()?.decor().suffix(),
+    ];
+    let mut lines = "\n".to_owned();
+    for comment in around.into_iter().filter_map(|it| it?.as_str()) {
+        if !comment.trim().is_empty() {
+            lines += comment.trim();
+            lines.push('\n');
+        }
+    }
+    Some(lines)
+}
+
+/// The table form of a value that is a shorthand, is inherited or has its default: `"lsm"` becomes `{ kind = "lsm" }`.
+///
+/// The table is empty if the value has no such form, or if a `planned` edit is about to choose its kind.
+pub(crate) fn expand(document: &DocumentMut, path: &[String], planned: &[Place]) -> InlineTable {
+    let field = path.last().map_or("", String::as_str);
+    let keys: &[&str] = match field {
+        "engine" | "reads" => &["kind"],
+        "routing" => &["strategy"],
+        "acknowledgement" => &["wait"],
+        "retention" => &["keep"],
+        "upstream" => &["node"],
+        "lasts" | "rate_per_minute" => &["from", "to"],
+        "delay" | "extra" | "read" | "write" | "sync" => &["distribution", "value"],
+        _ => return InlineTable::new(),
+    };
+    let kind = Place([path, &[keys[0].to_owned()]].concat());
+    if keys[0] != "from" && planned.contains(&kind) {
+        return InlineTable::new();
+    }
+    let stated = get(document, path).or_else(|| inherited(document, path));
+    let stated = stated.and_then(|item| item.clone().into_value().ok());
+    let mut table = match stated.or_else(|| default(field)) {
+        Some(Value::InlineTable(table)) => table,
+        Some(shorthand) => keys
+            .iter()
+            .map(|key| match *key {
+                "distribution" => (*key, "fixed".into()),
+                _ => (*key, shorthand.clone()),
+            })
+            .collect(),
+        None => InlineTable::new(),
+    };
+    table.fmt();
+    table
+}
+
+/// What `[cluster]` or `[network]` says for a node, client, load or link that does not set a field itself.
+pub(crate) fn inherited<'a>(document: &'a DocumentMut, path: &[String]) -> Option<&'a Item> {
+    let [array, _, rest @ ..] = path else {
+        return None;
+    };
+    let source = match (array.as_str(), rest.first()?.as_str()) {
+        ("link", _) => "network",
+        // A protocol may have a setting of this name, which is about something else.
+        ("node", "clock") => return None,
+        ("node", _) | ("client" | "load", "routing") => "cluster",
+        _ => return None,
+    };
+    get(document, &[&[source.to_owned()], rest].concat())
+}
+
+fn default(field: &str) -> Option<Value> {
+    if field == "retention" {
+        return Some("everything".into());
+    }
+    let descriptions = Descriptions::load();
+    ["the cluster", "the network", "a disk"]
+        .iter()
+        .find_map(|table| descriptions.field(table, field))?
+        .default_value()
+}

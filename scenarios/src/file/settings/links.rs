@@ -1,0 +1,130 @@
+//! Links named by their ends: `link.leader.follower-1` is both directions between two nodes or sites.
+
+use seedbed_sim::{LinkSpec, NodeId};
+use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Value};
+
+use super::document::{entries, insert, text_of};
+use crate::file::near::{alternatives, quoted};
+use crate::file::write::link_differences;
+use crate::file::{Scenario, parse};
+
+/// The ends of the link that a path names, and the rest of the path. `None` for any other path, such as `link.2.delay`.
+pub(super) fn split(path: &[String]) -> Option<([&str; 2], &[String])> {
+    match path {
+        [array, one, other, rest @ ..] if array == "link" && one.parse::<usize>().is_err() => {
+            Some(([one, other], rest))
+        }
+        _ => None,
+    }
+}
+
+/// The `[[link]]` tables with these ends, in either direction.
+pub(super) fn indices(document: &DocumentMut, [one, other]: [&str; 2]) -> Vec<usize> {
+    tables(document)
+        .enumerate()
+        .filter(|(_, table)| connects(table, one, other) || connects(table, other, one))
+        .map(|(index, _)| index)
+        .collect()
+}
+
+/// Adds a table for each direction that has none. It repeats what applies to the link already, such as the delay between its sites.
+pub(super) fn add_missing(
+    document: &mut DocumentMut,
+    original: &str,
+    [one, other]: [&str; 2],
+) -> Result<(), String> {
+    let mut missing = vec![[one, other], [other, one]];
+    missing.retain(|[from, to]| !tables(document).any(|table| connects(table, from, to)));
+    if missing.is_empty() {
+        return Ok(());
+    }
+    // Earlier edits may have left the file invalid until a later one completes them.
+    let scenario = parse("", &document.to_string())
+        .or_else(|_| parse("", original))
+        .map_err(|_| "expected a valid scenario")?;
+    let (ones, others) = (members(&scenario, one)?, members(&scenario, other)?);
+    let forward = spec(&scenario, &ones, &others);
+    let backward = spec(&scenario, &others, &ones);
+    let is_symmetric = missing.len() == 2 && forward == backward;
+    if is_symmetric {
+        missing.pop();
+    }
+    // The last table that fits applies, so exceptions for single nodes must stay after a new table for their sites.
+    let is_within = |name: &str, nodes: &[NodeId]| {
+        members(&scenario, name).is_ok_and(|it| it.iter().all(|id| nodes.contains(id)))
+    };
+    let is_exception = |[from, to]: [&str; 2]| {
+        is_within(from, &ones) && is_within(to, &others)
+            || is_within(from, &others) && is_within(to, &ones)
+    };
+    let has_site = ones.len() > 1 || others.len() > 1;
+    let index = tables(document)
+        .take_while(|table| !(has_site && ends(table).is_some_and(is_exception)))
+        .count();
+    let links = document
+        .entry("link")
+        .or_insert(Item::ArrayOfTables(ArrayOfTables::new()));
+    for [from, to] in missing.into_iter().rev() {
+        let mut table = if is_symmetric {
+            InlineTable::from_iter([("between", Value::from_iter([from, to]))])
+        } else {
+            InlineTable::from_iter([("from", from), ("to", to)])
+        };
+        table.extend(differences(
+            &scenario,
+            if from == one { forward } else { backward },
+        ));
+        insert(links, index, table.into())?;
+    }
+    Ok(())
+}
+
+/// The two names in a `[[link]]` table.
+pub(crate) fn ends(table: &Item) -> Option<[&str; 2]> {
+    Some(match table.get("between") {
+        Some(pair) => [pair.get(0)?.as_str()?, pair.get(1)?.as_str()?],
+        None => [text_of(table, "from")?, text_of(table, "to")?],
+    })
+}
+
+/// The nodes that the name of a node or site stands for.
+pub(crate) fn members(scenario: &Scenario, name: &str) -> Result<Vec<NodeId>, String> {
+    let is_member = |id: &NodeId| scenario.name(*id) == name || scenario.site(*id) == name;
+    let members: Vec<NodeId> = scenario.node_ids().filter(is_member).collect();
+    if members.is_empty() || name.is_empty() {
+        let names = alternatives(scenario.node_ids().map(|id| scenario.name(id)));
+        return Err(format!(
+            "there is no node or site {}; expected {names}",
+            quoted(name)
+        ));
+    }
+    Ok(members)
+}
+
+/// The last rule that covers every link from one group of nodes to another.
+pub(crate) fn spec<'a>(scenario: &'a Scenario, from: &[NodeId], to: &[NodeId]) -> &'a LinkSpec {
+    let covers = |all: &[NodeId], some: &[NodeId]| some.iter().all(|id| all.contains(id));
+    let network = &scenario.network;
+    network
+        .rules
+        .iter()
+        .rfind(|rule| covers(&rule.from, from) && covers(&rule.to, to))
+        .map_or(&network.default, |rule| &rule.spec)
+}
+
+/// The fields in which a link differs from `[network]`.
+pub(crate) fn differences(scenario: &Scenario, link: &LinkSpec) -> InlineTable {
+    let fields: DocumentMut = link_differences(link, &scenario.network.default)
+        .parse()
+        .expect("the writer writes TOML");
+    fields.into_table().into_inline_table()
+}
+
+fn tables(document: &DocumentMut) -> impl Iterator<Item = &Item> {
+    document.get("link").into_iter().flat_map(entries)
+}
+
+fn connects(table: &Item, from: &str, to: &str) -> bool {
+    let is_two_way = table.get("between").is_some();
+    ends(table).is_some_and(|ends| ends == [from, to] || is_two_way && ends == [to, from])
+}
