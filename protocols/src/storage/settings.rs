@@ -101,7 +101,7 @@ const DURABILITIES: [Durability; 3] = [Durability::EachWrite, Durability::Group,
 
 const DURABILITY: Setting = Setting {
     name: "durability",
-    about: "when writes become durable: when the replica syncs its engine (`group`), before each write returns (`each-write`), or `never`",
+    about: "when writes become durable. `group`: when the replica syncs its engine. `each-write`: before each write returns. `never`: the engine does not sync them",
     goes_with: None,
     form: SettingForm::Word {
         words: &["each-write", "group", "never"],
@@ -187,7 +187,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
     Setting {
         name: "compression",
-        about: "how blocks are compressed",
+        about: "how blocks are compressed. `none`: not at all. `lz4`: with LZ4, which trades processor time for space",
         goes_with: None,
         form: SettingForm::Word {
             words: &["none", "lz4"],
@@ -227,7 +227,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
     Setting {
         name: "compaction",
-        about: "the policy that chooses which tables to merge",
+        about: "the policy that chooses which tables to merge. `levelled`: keeps one sorted run per level, which favours reads. `size-tiered`: merges runs of similar size, which favours writes. `never`: lets runs pile up",
         goes_with: None,
         form: SettingForm::Word {
             words: &["levelled", "size-tiered", "never"],

@@ -277,6 +277,10 @@ pub(crate) struct Grammar {
     pub(super) settings: Vec<(Range<usize>, FieldDoc)>,
     /// What values may be, by their places.
     pub(super) shapes: Vec<(Range<usize>, Shape)>,
+    /// The values that are names, and what they name.
+    pub(super) references: Vec<(Range<usize>, &'static str)>,
+    /// The values of fields that do not go with the rest of the file.
+    pub(super) misplaced: Vec<Range<usize>>,
     /// The catalogs of words that fields were read with, and the word that each holds.
     #[cfg(test)]
     pub(super) words: Vec<(&'static str, Vec<&'static str>, String)>,

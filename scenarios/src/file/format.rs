@@ -246,27 +246,33 @@ impl ValueNode {
 
 /// What a reader asked for in one file, by place.
 #[derive(Default)]
-struct FileGrammar {
-    shapes: BTreeMap<(usize, usize), Vec<Shape>>,
-    tables: BTreeMap<(usize, usize), TableGrammar>,
+pub(super) struct FileGrammar {
+    pub(super) references: BTreeMap<(usize, usize), &'static str>,
+    pub(super) misplaced: BTreeSet<(usize, usize)>,
+    pub(super) shapes: BTreeMap<(usize, usize), Vec<Shape>>,
+    pub(super) tables: BTreeMap<(usize, usize), TableGrammar>,
 }
 
 #[derive(Default)]
-struct TableGrammar {
-    fields: Vec<&'static str>,
-    required: Vec<&'static str>,
+pub(super) struct TableGrammar {
+    pub(super) fields: Vec<&'static str>,
+    pub(super) required: Vec<&'static str>,
     /// The first field that holds a word which says what kind of table it is.
-    kind: Option<&'static str>,
-    settings: Vec<FieldDoc>,
+    pub(super) kind: Option<&'static str>,
+    pub(super) settings: Vec<FieldDoc>,
 }
 
-fn place(span: &Range<usize>) -> (usize, usize) {
+pub(super) fn place(span: &Range<usize>) -> (usize, usize) {
     (span.start, span.end)
 }
 
 impl FileGrammar {
-    fn new(grammar: Grammar) -> Self {
+    pub(super) fn new(grammar: Grammar) -> Self {
         let mut asked = Self::default();
+        asked.misplaced.extend(grammar.misplaced.iter().map(place));
+        for (span, what) in grammar.references {
+            asked.references.insert(place(&span), what);
+        }
         for (span, shape) in grammar.shapes {
             asked.shapes.entry(place(&span)).or_default().push(shape);
         }

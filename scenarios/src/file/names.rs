@@ -185,9 +185,10 @@ impl Names {
     fn find<T>(
         &self,
         value: &Value<'_>,
-        kind: &str,
+        kind: &'static str,
         pick: impl Fn(Named) -> Option<T>,
     ) -> Option<T> {
+        value.refers_to(kind);
         let name = value.name()?;
         let named = self.by_name.get(name).copied();
         let picked = named.and_then(&pick);

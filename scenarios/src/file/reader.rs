@@ -279,6 +279,8 @@ impl<'a> Value<'a> {
 
     /// Notes a mistake that makes sense only in another place, and is none here: `field` and why.
     pub(crate) fn out_of_place(&self, why: &str) {
+        self.problems
+            .note(|grammar| grammar.misplaced.push(self.span()));
         self.problems.report(|| {
             Problem::new(
                 self.key_span.clone(),
@@ -305,6 +307,12 @@ impl<'a> Value<'a> {
     fn can_be(&self, shape: impl FnOnce() -> Shape) {
         self.problems
             .note(|grammar| grammar.shapes.push((self.span(), shape())));
+    }
+
+    /// Notes that the value is the name of a `what`, such as a replica.
+    pub(super) fn refers_to(&self, what: &'static str) {
+        self.problems
+            .note(|grammar| grammar.references.push((self.span(), what)));
     }
 
     pub(crate) fn is_table(&self) -> bool {
@@ -384,6 +392,7 @@ impl<'a> Value<'a> {
         if self.value.get_ref().is_str() {
             return self.one_of(RequestLevel::CATALOG);
         }
+        self.can_be(|| Shape::Words(RequestLevel::CATALOG.iter().map(|it| it.0).collect()));
         if !self.value.get_ref().is_integer() {
             let names = alternatives(RequestLevel::CATALOG.iter().map(|(name, _)| *name));
             self.wrong_type(&format!("a number of replicas, or one of {names}"));

@@ -22,7 +22,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     word!(
         "coordination",
-        "who sends a request to the key's replicas and gathers the answers",
+        "who sends a request to the key's replicas and gathers the answers. `replica`: one of them, chosen by the client. `client`: the client itself",
         Coordination::CATALOG,
         coordination
     ),
@@ -34,7 +34,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     word!(
         "read_repair",
-        "when a read repairs stale replicas: after answering (`asynchronous`), before answering (`blocking`), or never (`off`)",
+        "when a read repairs stale replicas. `asynchronous`: after answering. `blocking`: before answering. `off`: never",
         ReadRepair::CATALOG,
         read_repair
     ),
@@ -51,13 +51,13 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     structured!(
         "speculative_retry",
-        "when a read with `reads_ask = \"enough\"` asks one more replica: `never`, `always`, after a duration such as `\"20ms\"`, or after a percentile of recent read latencies such as `\"p99\"`",
+        "when a read with `reads_ask = \"enough\"` asks one more replica. `never`: it waits for those that it asked. `always`: at once. `20ms`: after this or any other duration. `p99`: after this or any other percentile of recent read latencies",
         "`\"never\"`",
         speculative_retry
     ),
     word!(
         "hints",
-        "what happens to a write for an unreachable replica. `strict`: the coordinating replica keeps a hint and delivers the write later. `sloppy`: another node accepts the write with a hint, and counts towards the level",
+        "what happens to a write for an unreachable replica. `off`: it is left to read repair and anti-entropy. `strict`: the coordinating replica keeps a hint and delivers the write later. `sloppy`: another node accepts the write with a hint, and counts towards the level",
         Hints::CATALOG,
         hints
     ),

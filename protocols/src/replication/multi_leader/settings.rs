@@ -12,7 +12,7 @@ use crate::settings::{Form, Setting, duration, flag, number, optional_duration, 
 pub const SETTINGS: &[Setting<Settings>] = &[
     word!(
         "topology",
-        "how leaders are connected. A `star` is centred on the first leader; `links` uses the setting of that name",
+        "how leaders are connected. `all-to-all`: each sends its changes to every other. `ring`: each sends changes to the next. `star`: all changes pass through the first leader. `tree`: the first leader is the root, and each has two below it. `links`: as the setting `links` says",
         Shape::CATALOG,
         topology
     ),
@@ -47,7 +47,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     word!(
         "clock",
-        "the source of write timestamps: the leader's clock (`wall`), a hybrid logical clock (`hybrid`), or a counter (`lamport`)",
+        "the source of write timestamps. `wall`: the leader's clock. `hybrid`: a hybrid logical clock, which is later than every change that the leader has seen. `lamport`: a counter that exceeds every one that the leader has seen",
         Clock::CATALOG,
         clock
     ),
@@ -64,32 +64,37 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     word!(
         "handler_runs",
-        "when the handler runs: as soon as a replica finds a conflict (`on-write`), or when the key is read (`on-read`)",
+        "when the handler runs. `on-write`: as soon as a replica finds a conflict. `on-read`: when the key is read",
         HandlerRuns::CATALOG,
         handler_runs
     ),
     word!(
         "texts",
-        "how edits are merged, with `conflicts = \"edits\"`. `fugue`, `rga`: character by character, using that sequence CRDT. `three-way`: by comparing versions, as Git does. `transform`: the first leader orders all edits and transforms each against the earlier ones, as Google Docs does",
+        "how edits are merged, with `conflicts = \"edits\"`. `fugue`: character by character, using the Fugue CRDT. `rga`: character by character, using the RGA CRDT. `three-way`: by comparing versions, as Git does. `transform`: the first leader orders all edits and transforms each against the earlier ones, as Google Docs does",
         Texts::CATALOG,
         texts
     ),
-    word!("counters", "the data type of counters", COUNTERS, counters),
+    word!(
+        "counters",
+        "the data type of counters. `up-down`: can be incremented and decremented. `grow-only`: can only be incremented",
+        COUNTERS,
+        counters
+    ),
     word!(
         "sets",
-        "the data type of sets, which decides between a concurrent add and remove. `tombstones` is the older design of `add-wins`; with `two-phase`, a removed element never returns",
+        "the data type of sets, which decides between a concurrent add and remove. `add-wins`: the element stays. `remove-wins`: the element is removed. `tombstones`: the older design of `add-wins`, which remembers every removal. `two-phase`: a removed element never returns. `grow-only`: nothing can be removed",
         SETS,
         sets
     ),
     word!(
         "writes_at",
-        "which leader accepts a client's writes: the `nearest`, or the key's `home`",
+        "which leader accepts a client's writes. `nearest`: the one nearest to the client. `home`: the key's home leader, which avoids conflicts",
         WritesAt::CATALOG,
         writes_at
     ),
     word!(
         "reads_at",
-        "which replica answers a client's reads: its `leader`, or any replica in its `site`",
+        "which replica answers a client's reads. `leader`: the client's leader. `site`: any replica in the client's site",
         ReadsAt::CATALOG,
         reads_at
     ),
@@ -107,7 +112,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     word!(
         "auto_increment",
-        "how leaders number new keys: each from its own series (`interleaved`), or with the `next` number that it does not hold",
+        "how leaders number new keys. `interleaved`: each from its own series. `next`: each with the next number that it does not hold, so two can choose the same",
         AutoIncrement::CATALOG,
         auto_increment
     ),

@@ -46,7 +46,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     structured!(
         "acknowledgement",
-        "which followers the leader waits for before it acknowledges a write. The write is always on the leader's own disk first",
+        "which followers the leader waits for before it acknowledges a write. The write is always on the leader's own disk first. `asynchronous`: none, so a failover can lose acknowledged writes",
         "`\"asynchronous\"`",
         acknowledgement
     ),

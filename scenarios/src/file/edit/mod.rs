@@ -12,6 +12,10 @@
 //! [`settings`] resolves the paths and edits the text. Assignments take effect in order, so a removal renumbers the tables after it.
 //! Only the final text must be a valid scenario. The ordinary reader checks it, so a wrong value gets the same message as in a file.
 
+mod options;
+mod probe;
+mod values;
+
 use std::fmt;
 
 use super::near::quoted;
@@ -19,6 +23,8 @@ use super::settings::document::{Action, Editor};
 use super::settings::{self, Place, Settings, Unknown};
 use super::{Scenario, ScenarioErrors, parse};
 use crate::visible;
+
+pub use options::options;
 
 /// Why assignments could not be applied.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]

@@ -9,10 +9,15 @@
 //! delay = { about = "The delay.", default = '`"1ms"`', values = "duration or distribution" }
 //! [link.words.kind]       # optional: a description of each value of a field
 //! fifo = "A connection."
+//! [link.examples]         # optional: whole tables for the lab to offer, if the table has no shorthand
+//! '{ delay = "1s" }' = "A slow link."
 //! ```
 //!
 //! A `default` in backticks is a TOML value, and a test compares it with what the reader does. `values` replaces the inferred type
 //! in the book, for fields whose range depends on the rest of the file.
+//!
+//! The lab shows a description's first sentence. A later sentence of the form ``"`word`: what it does."`` explains one value. This
+//! also holds for the settings that protocols and engines declare. A test fails if a value has no explanation.
 
 use toml_edit::{DocumentMut, Item, Value};
 
@@ -43,6 +48,23 @@ impl FieldDoc {
         }
     }
 
+    /// The first sentence, as plain text.
+    pub(crate) fn summary(&self) -> String {
+        sentence(self.sentences().next().unwrap_or_default()).replace('`', "")
+    }
+
+    /// The values that the description explains, each with its meaning.
+    pub(crate) fn choices(&self) -> impl Iterator<Item = (&str, String)> {
+        self.sentences().filter_map(|it| {
+            let (word, meaning) = it.strip_prefix('`')?.split_once('`')?;
+            Some((word, sentence(meaning.strip_prefix(": ")?)))
+        })
+    }
+
+    fn sentences(&self) -> impl Iterator<Item = &str> {
+        self.about.trim_end_matches('.').split(". ")
+    }
+
     /// The default, if it is a value and not a phrase.
     pub(crate) fn default_value(&self) -> Option<Value> {
         let default = self.default.as_ref()?;
@@ -57,6 +79,7 @@ pub(crate) struct TableDoc {
     /// Its name in the reader.
     pub(crate) table: String,
     extends: Option<String>,
+    examples: Vec<FieldDoc>,
     pub(crate) fields: Vec<FieldDoc>,
     /// Fields whose values are described one by one, with those descriptions.
     pub(crate) words: Vec<(String, Vec<FieldDoc>)>,
@@ -79,6 +102,7 @@ impl Descriptions {
             name: name.to_owned(),
             table: text(item, "table").expect("each entry names its table"),
             extends: text(item, "extends"),
+            examples: item.get("examples").map(read_fields).unwrap_or_default(),
             fields: read_fields(&item["fields"]),
             words: entries(item.get("words"))
                 .map(|(field, words)| (field.to_owned(), read_fields(words)))
@@ -90,6 +114,39 @@ impl Descriptions {
     /// A table, by its name in the book.
     pub(crate) fn named(&self, name: &str) -> Option<&TableDoc> {
         self.0.iter().find(|doc| doc.name == name)
+    }
+
+    /// The default of a field of the cluster, the network or a disk.
+    pub(crate) fn default_of(&self, field: &str) -> Option<Value> {
+        ["the cluster", "the network", "a disk"]
+            .iter()
+            .find_map(|table| self.field(table, field))?
+            .default_value()
+    }
+
+    /// Typical values of a table, by its name in the book.
+    pub(crate) fn examples(&self, name: &str) -> &[FieldDoc] {
+        self.named(name).map_or(&[], |doc| &doc.examples)
+    }
+
+    /// What one of a field's `words` means, if the field's own description does not say.
+    ///
+    /// Fields with the same words share one list. A shorthand is explained by the first field of its table.
+    pub(crate) fn meaning(&self, field: &FieldDoc, words: &[&str], word: &str) -> Option<String> {
+        let mut lists = self.0.iter().flat_map(|doc| &doc.words);
+        let shared = lists.find(|(_, list)| {
+            list.len() == words.len() && list.iter().all(|it| words.contains(&it.name.as_str()))
+        });
+        if let Some((_, list)) = shared {
+            return Some(list.iter().find(|it| it.name == word)?.about.clone());
+        }
+        if let Some(values) = &field.values {
+            return Some(sentence(values));
+        }
+        let mut choices = self.named(&field.name)?.fields.first()?.choices();
+        choices
+            .find(|(it, _)| *it == word)
+            .map(|(_, meaning)| meaning)
     }
 
     /// A field of a table, by the table's name in the reader.

@@ -138,7 +138,7 @@ fn values(value: &ValueNode) -> String {
     forms.join(" or ")
 }
 
-fn with_commas(number: i128) -> String {
+pub(super) fn with_commas(number: i128) -> String {
     match number / 1_000 {
         0 => number.to_string(),
         thousands => format!("{},{:03}", with_commas(thousands), number.abs() % 1_000),

@@ -117,6 +117,12 @@ pub(crate) fn get<'a>(document: &'a DocumentMut, path: &[String]) -> Option<&'a 
     })
 }
 
+pub(crate) fn get_mut<'a>(document: &'a mut DocumentMut, path: &[String]) -> Option<&'a mut Item> {
+    path.iter().try_fold(document.as_item_mut(), |item, key| {
+        child_mut(item, key).ok()
+    })
+}
+
 /// The entries of an array or an array of tables.
 pub(crate) fn entries(array: &Item) -> impl Iterator<Item = &Item> {
     (0_usize..).map_while(|index| array.get(index))
@@ -203,7 +209,9 @@ pub(super) fn insert(array: &mut Item, index: usize, value: Value) -> Result<(),
     match array {
         Item::ArrayOfTables(tables) => {
             let mut table = table_of(value)?.into_table();
-            table.set_position(tables.get(index).and_then(Table::position));
+            // The first table of an array goes to the end of the file, and any other beside its neighbours.
+            let end = tables.is_empty().then_some(isize::MAX);
+            table.set_position(tables.get(index).map_or(end, Table::position));
             let mut all: Vec<Table> = std::mem::take(tables).into_iter().collect();
             all.insert(index, table);
             tables.extend(all);

@@ -67,23 +67,27 @@ fn comments_on_replicas(cluster: &Table) -> Option<String> {
 /// The table is empty if the value has no such form, or if a `planned` edit is about to choose its kind.
 pub(crate) fn expand(document: &DocumentMut, path: &[String], planned: &[Place]) -> InlineTable {
     let field = path.last().map_or("", String::as_str);
-    let keys: &[&str] = match field {
-        "engine" | "reads" => &["kind"],
-        "routing" => &["strategy"],
-        "acknowledgement" => &["wait"],
-        "retention" => &["keep"],
-        "upstream" => &["node"],
-        "lasts" | "rate_per_minute" => &["from", "to"],
-        "delay" | "extra" | "read" | "write" | "sync" => &["distribution", "value"],
-        _ => return InlineTable::new(),
-    };
-    let kind = Place([path, &[keys[0].to_owned()]].concat());
-    if keys[0] != "from" && planned.contains(&kind) {
+    let kind = shorthand_keys(field).first().filter(|it| **it != "from");
+    if kind.is_some_and(|kind| planned.contains(&Place([path, &[(*kind).to_owned()]].concat()))) {
+        return InlineTable::new();
+    }
+    expand_with(document, path, &|| Descriptions::load().default_of(field))
+}
+
+/// Like [`expand`], for a caller that knows the field's default.
+pub(crate) fn expand_with(
+    document: &DocumentMut,
+    path: &[String],
+    default: &dyn Fn() -> Option<Value>,
+) -> InlineTable {
+    let field = path.last().map_or("", String::as_str);
+    let keys = shorthand_keys(field);
+    if keys.is_empty() {
         return InlineTable::new();
     }
     let stated = get(document, path).or_else(|| inherited(document, path));
     let stated = stated.and_then(|item| item.clone().into_value().ok());
-    let mut table = match stated.or_else(|| default(field)) {
+    let mut table = match stated.or_else(default) {
         Some(Value::InlineTable(table)) => table,
         Some(shorthand) => keys
             .iter()
@@ -92,6 +96,7 @@ pub(crate) fn expand(document: &DocumentMut, path: &[String], planned: &[Place])
                 _ => (*key, shorthand.clone()),
             })
             .collect(),
+        None if field == "retention" => InlineTable::from_iter([("keep", "everything")]),
         None => InlineTable::new(),
     };
     table.fmt();
@@ -113,13 +118,16 @@ pub(crate) fn inherited<'a>(document: &'a DocumentMut, path: &[String]) -> Optio
     get(document, &[&[source.to_owned()], rest].concat())
 }
 
-fn default(field: &str) -> Option<Value> {
-    if field == "retention" {
-        return Some("everything".into());
+/// The fields of a table that its shorthand stands for.
+fn shorthand_keys(field: &str) -> &'static [&'static str] {
+    match field {
+        "engine" | "reads" => &["kind"],
+        "routing" => &["strategy"],
+        "acknowledgement" => &["wait"],
+        "retention" => &["keep"],
+        "upstream" => &["node"],
+        "lasts" | "rate_per_minute" => &["from", "to"],
+        "delay" | "extra" | "read" | "write" | "sync" => &["distribution", "value"],
+        _ => &[],
     }
-    let descriptions = Descriptions::load();
-    ["the cluster", "the network", "a disk"]
-        .iter()
-        .find_map(|table| descriptions.field(table, field))?
-        .default_value()
 }

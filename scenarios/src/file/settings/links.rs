@@ -19,7 +19,7 @@ pub(super) fn split(path: &[String]) -> Option<([&str; 2], &[String])> {
 }
 
 /// The `[[link]]` tables with these ends, in either direction.
-pub(super) fn indices(document: &DocumentMut, [one, other]: [&str; 2]) -> Vec<usize> {
+pub(crate) fn indices(document: &DocumentMut, [one, other]: [&str; 2]) -> Vec<usize> {
     tables(document)
         .enumerate()
         .filter(|(_, table)| connects(table, one, other) || connects(table, other, one))
@@ -79,6 +79,22 @@ pub(super) fn add_missing(
     Ok(())
 }
 
+/// Appends a table that shows the properties of a link from its first end to its second, unless the file has one with these ends.
+pub(crate) fn add_for_display(
+    document: &mut DocumentMut,
+    scenario: &Scenario,
+    ends: [&str; 2],
+) -> Option<()> {
+    if !indices(document, ends).is_empty() {
+        return None;
+    }
+    let [from, to] = ends.map(|name| members(scenario, name).ok());
+    let mut table = InlineTable::from_iter([("between", Value::from_iter(ends))]);
+    table.extend(differences(scenario, spec(scenario, &from?, &to?)));
+    let links = document.entry("link").or_insert(toml_edit::array());
+    insert(links, entries(links).count(), table.into()).ok()
+}
+
 /// The two names in a `[[link]]` table.
 pub(crate) fn ends(table: &Item) -> Option<[&str; 2]> {
     Some(match table.get("between") {
@@ -88,7 +104,7 @@ pub(crate) fn ends(table: &Item) -> Option<[&str; 2]> {
 }
 
 /// The nodes that the name of a node or site stands for.
-pub(crate) fn members(scenario: &Scenario, name: &str) -> Result<Vec<NodeId>, String> {
+fn members(scenario: &Scenario, name: &str) -> Result<Vec<NodeId>, String> {
     let is_member = |id: &NodeId| scenario.name(*id) == name || scenario.site(*id) == name;
     let members: Vec<NodeId> = scenario.node_ids().filter(is_member).collect();
     if members.is_empty() || name.is_empty() {
@@ -102,7 +118,7 @@ pub(crate) fn members(scenario: &Scenario, name: &str) -> Result<Vec<NodeId>, St
 }
 
 /// The last rule that covers every link from one group of nodes to another.
-pub(crate) fn spec<'a>(scenario: &'a Scenario, from: &[NodeId], to: &[NodeId]) -> &'a LinkSpec {
+fn spec<'a>(scenario: &'a Scenario, from: &[NodeId], to: &[NodeId]) -> &'a LinkSpec {
     let covers = |all: &[NodeId], some: &[NodeId]| some.iter().all(|id| all.contains(id));
     let network = &scenario.network;
     network
@@ -113,7 +129,7 @@ pub(crate) fn spec<'a>(scenario: &'a Scenario, from: &[NodeId], to: &[NodeId]) -
 }
 
 /// The fields in which a link differs from `[network]`.
-pub(crate) fn differences(scenario: &Scenario, link: &LinkSpec) -> InlineTable {
+fn differences(scenario: &Scenario, link: &LinkSpec) -> InlineTable {
     let fields: DocumentMut = link_differences(link, &scenario.network.default)
         .parse()
         .expect("the writer writes TOML");

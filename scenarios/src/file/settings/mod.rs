@@ -19,6 +19,7 @@ pub(super) mod links;
 
 use std::collections::BTreeMap;
 use std::fmt;
+use std::ops::Range;
 
 use toml::de::{DeTable, DeValue};
 use toml_edit::{Key, Value};
@@ -108,9 +109,18 @@ impl Settings {
         let problems = Problems::and_grammar();
         read_text(&text, &problems);
         let fields = problems.into_grammar().fields;
-        let mut paths = BTreeMap::from([((0, 0), Vec::new())]);
+        let mut paths = BTreeMap::new();
         if let Ok(tree) = DeTable::parse(&text) {
-            walk(tree.get_ref(), &mut Vec::new(), &mut paths);
+            walk(
+                tree.get_ref(),
+                0..0,
+                &mut Vec::new(),
+                &mut |path, span, _| {
+                    paths
+                        .entry((span.start, span.end))
+                        .or_insert_with(|| path.to_vec());
+                },
+            );
         }
         let known = fields.into_iter().filter_map(|(span, fields)| {
             let path = paths.get(&(span.start, span.end))?;
@@ -244,19 +254,21 @@ impl Known {
     }
 }
 
-/// Where each table of a file stands in its text, and how it is named.
-fn walk(
+/// Receives a table of a file, with its path and its position in the text.
+pub(super) type TableVisitor<'a> = dyn FnMut(&[String], Range<usize>, &DeTable<'_>) + 'a;
+
+/// Visits a table and all tables inside it.
+pub(super) fn walk(
     table: &DeTable<'_>,
+    span: Range<usize>,
     path: &mut Vec<String>,
-    found: &mut BTreeMap<(usize, usize), Vec<String>>,
+    visit: &mut TableVisitor<'_>,
 ) {
+    visit(path, span, table);
     for (key, value) in table {
         path.push(key.get_ref().to_string());
         match value.get_ref() {
-            DeValue::Table(inner) => {
-                found.insert((value.span().start, value.span().end), path.clone());
-                walk(inner, path, found);
-            }
+            DeValue::Table(inner) => walk(inner, value.span(), path, visit),
             DeValue::Array(items) => {
                 for (index, item) in items.iter().enumerate() {
                     let Some(inner) = item.get_ref().as_table() else {
@@ -264,8 +276,7 @@ fn walk(
                     };
                     let name = inner.get("name").and_then(|it| it.get_ref().as_str());
                     path.push(name.map_or_else(|| (index + 1).to_string(), str::to_owned));
-                    found.insert((item.span().start, item.span().end), path.clone());
-                    walk(inner, path, found);
+                    walk(inner, item.span(), path, visit);
                     path.pop();
                 }
             }

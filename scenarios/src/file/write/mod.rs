@@ -24,7 +24,7 @@ use seedbed_sim::{MessageFate, NodeId, ScheduledMessage, Span};
 use super::SCHEMA;
 use super::model::{Expectation, ExpectedVerdict, Scenario, Suggestion, Switchover};
 use crate::checkers::{Term, Terms};
-pub(super) use network::link_differences;
+pub(super) use network::{distribution, link_differences};
 pub(super) use text::quoted as basic_string;
 use text::{Table, comment, duration, instant};
 

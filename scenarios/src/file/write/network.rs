@@ -174,7 +174,7 @@ fn impairment_fields(table: &mut Table, impairments: &Impairments, standard: &Im
 }
 
 /// A distribution: a duration where it never varies, or a table.
-pub(super) fn distribution(of: &Distribution) -> String {
+pub(crate) fn distribution(of: &Distribution) -> String {
     match (of.shape(), of.offset()) {
         (Shape::Fixed(span), Span::ZERO) => duration(*span),
         _ => inline(&fields(of)),

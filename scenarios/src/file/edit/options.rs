@@ -1,0 +1,369 @@
+//! Lists the settings of a scenario, the most important first.
+//!
+//! ```text
+//!   text ─► cut to size ─► implied tables written out ─► probe ─► a view for each field
+//! ```
+//!
+//! There is no list of settings here. The reader says which fields exist ([`probe`](mod@super::probe)), and the reference describes
+//! them. Of a large scenario only the first tables of each array are listed; assignments reach the others too.
+
+use std::collections::BTreeMap;
+
+use toml_edit::{DocumentMut, Item};
+
+use super::probe::{Field, Tables, probe};
+use super::values::{self, Context, NOT_SET, typed};
+use crate::families::Ability;
+use crate::file::diagnostic::Shape;
+use crate::file::reference::descriptions::Descriptions;
+use crate::file::settings::document::{entries, get, get_mut, text_of};
+use crate::file::settings::{Place, implicit, links};
+use crate::file::write::distribution;
+use crate::file::{REPLICAS_MAX, Scenario, parse};
+use crate::view::{SettingView, ValueView};
+use crate::visible;
+
+/// The settings that decide most about a run. They come first in `[cluster]`.
+const FIRST: [&str; 11] = [
+    "routing",
+    "acknowledgement",
+    "conflicts",
+    "read",
+    "write",
+    "reads",
+    "topology",
+    "log",
+    "election",
+    "replicas",
+    "engine",
+];
+
+/// The arrays that are listed, in order.
+const ARRAYS: [&str; 11] = [
+    "service",
+    "node",
+    "link",
+    "load",
+    "fault",
+    "nemesis",
+    "switchover",
+    "partition",
+    "client",
+    "message",
+    "step",
+];
+
+/// How many tables of an array are listed, other than nodes.
+const ENTRIES_MAX: usize = 32;
+/// How many nodes are listed.
+const NODES_MAX: usize = 100;
+/// How many nodes are listed with their disks and engines, and how many nodes or sites with the links between them.
+const DETAILED_MAX: usize = 6;
+
+/// The settings that apply to a scenario, whether its file states them or not. Empty if the file cannot be read.
+pub fn options(text: &str) -> Vec<SettingView> {
+    let read = |text: &str| Some((parse("", text).ok()?, text.parse::<DocumentMut>().ok()?));
+    let Some((scenario, mut stated)) = read(&shortened(text)).or_else(|| read(text)) else {
+        return Vec::new();
+    };
+    let descriptions = Descriptions::load();
+    let stated_links = stated.get("link").map_or(0, |it| entries(it).count());
+    let has_count = stated["cluster"].get("replicas").is_some();
+    implicit::list_nodes(&mut stated);
+    add_links(&mut stated, &scenario);
+    let expanded = expanded(&stated, &scenario, &descriptions);
+    let mut tables = probe(expanded.clone(), &descriptions);
+    let cluster = tables.entry(vec!["cluster".to_owned()]).or_default();
+    if has_count {
+        stated["cluster"]["replicas"] = toml_edit::value(scenario.replicas.len() as i64);
+        cluster.extend(replica_count(&descriptions));
+    }
+    cluster.sort_by_key(|field| {
+        let rank = FIRST.iter().position(|it| *it == field.doc.name);
+        (rank.unwrap_or(FIRST.len()), !field.is_declared)
+    });
+    let lister = Lister {
+        context: Context {
+            scenario: &scenario,
+            descriptions: &descriptions,
+        },
+        stated,
+        expanded,
+        tables,
+        stated_links,
+    };
+    lister.list()
+}
+
+/// Drops the steps, messages and faults that will not be listed, without parsing them: a file may have 100,000.
+fn shortened(text: &str) -> String {
+    let mut counts = BTreeMap::from(["[[step]]", "[[message]]", "[[fault]]"].map(|it| (it, 0)));
+    let mut is_kept = true;
+    text.split_inclusive('\n')
+        .filter(|line| {
+            if line.trim_start().starts_with('[') {
+                let header = line.split('#').next().unwrap_or_default().trim();
+                is_kept = counts.get_mut(header).is_none_or(|count| {
+                    *count += 1;
+                    *count <= ENTRIES_MAX
+                });
+            }
+            is_kept
+        })
+        .collect()
+}
+
+/// Adds a table for each link between the first sites, and between the first nodes, that has none.
+fn add_links(document: &mut DocumentMut, scenario: &Scenario) {
+    let mut sites = values::names(scenario, "site");
+    let mut nodes = values::names(scenario, "node");
+    for names in [&mut sites, &mut nodes] {
+        names.truncate(DETAILED_MAX);
+        for (index, one) in names.iter().enumerate() {
+            for other in &names[index + 1..] {
+                let is_client = |name| scenario.clients.iter().any(|it| it.name == name);
+                if !(is_client(*one) && is_client(*other)) {
+                    links::add_for_display(document, scenario, [one, other]);
+                }
+            }
+        }
+    }
+}
+
+/// The document with shorthands and omitted tables written out, so that the reader reveals their fields.
+fn expanded(stated: &DocumentMut, scenario: &Scenario, descriptions: &Descriptions) -> DocumentMut {
+    let mut document = stated.clone();
+    document.remove("expect");
+    document.remove("suggestion");
+    document.entry("network").or_insert(toml_edit::table());
+    let mut expand = |table: &[String], fields: &[&str]| {
+        for field in fields {
+            let path = child(table, field);
+            if get(stated, &path).is_some_and(Item::is_table_like) {
+                continue;
+            }
+            let value = implicit::expand_with(stated, &path, &|| descriptions.default_of(field));
+            if let Some(table) = get_mut(&mut document, table) {
+                table[*field] = toml_edit::value(value);
+            }
+        }
+    };
+    let cluster = ["cluster".to_owned()];
+    expand(
+        &cluster,
+        &[
+            "routing",
+            "engine",
+            "maintenance",
+            "disk",
+            "apply",
+            "retention",
+        ],
+    );
+    for field in ["acknowledgement", "reads"] {
+        // Waiting for nobody has no table form.
+        if text_of(&stated["cluster"], field).is_some_and(|it| it != "asynchronous") {
+            expand(&cluster, &[field]);
+        }
+    }
+    for (index, replica) in scenario.replicas.iter().take(NODES_MAX).enumerate() {
+        let node = ["node".to_owned(), replica.name.clone()];
+        expand(&node, &["clock"]);
+        if index < DETAILED_MAX {
+            expand(&node, &["engine", "disk", "apply"]);
+        }
+    }
+    for load in &scenario.loads {
+        expand(&["load".to_owned(), load.name.clone()], &["keys"]);
+    }
+    document
+}
+
+/// `replicas`, which the probe does not see because the nodes were written out.
+fn replica_count(descriptions: &Descriptions) -> Option<Field> {
+    Some(Field {
+        doc: descriptions.field("the cluster", "replicas")?.clone(),
+        shapes: vec![Shape::Integer(1, REPLICAS_MAX as i128)],
+        refers_to: None,
+        is_required: true,
+        is_kind: false,
+        is_declared: false,
+    })
+}
+
+fn child(path: &[String], key: &str) -> Vec<String> {
+    [path, &[key.to_owned()]].concat()
+}
+
+struct Lister<'a> {
+    context: Context<'a>,
+    /// The file, with tables for its nodes and links.
+    stated: DocumentMut,
+    expanded: DocumentMut,
+    tables: Tables,
+    /// How many of the links the file itself has.
+    stated_links: usize,
+}
+
+impl Lister<'_> {
+    fn list(&self) -> Vec<SettingView> {
+        let mut out = Vec::new();
+        self.table(&["cluster".to_owned()], &[], &mut out);
+        let network = ["network".to_owned()];
+        self.table(&network, &network, &mut out);
+        self.table(&[], &[], &mut out);
+        for array in ARRAYS {
+            let count_max = match array {
+                "node" => NODES_MAX,
+                "link" => 2 * ENTRIES_MAX,
+                _ => ENTRIES_MAX,
+            };
+            let tables = self.stated.get(array).into_iter().flat_map(entries);
+            for (index, table) in tables.take(count_max).enumerate() {
+                self.entry(array, index, table, &mut out);
+            }
+        }
+        out
+    }
+
+    /// Lists one table of an array. If its path is only a number, the descriptions say which table it is.
+    fn entry(&self, array: &str, index: usize, table: &Item, out: &mut Vec<SettingView>) {
+        let key = text_of(table, "name").map_or_else(|| (index + 1).to_string(), str::to_owned);
+        let path = [array.to_owned(), key];
+        let start = out.len();
+        let ends = links::ends(table).filter(|ends| {
+            array == "link"
+                && table.get("between").is_some()
+                && ends[0].parse::<usize>().is_err()
+                && links::indices(&self.stated, *ends) == [index]
+        });
+        if let Some([one, other]) = ends {
+            self.table(&path, &[array, one, other].map(str::to_owned), out);
+            return;
+        }
+        if array == "link" && index >= self.stated_links {
+            return;
+        }
+        if !matches!(array, "node" | "client" | "partition") {
+            out.push(SettingView {
+                path: Place(path.to_vec()).to_string(),
+                current: typed(table),
+                description: format!("The whole {array}."),
+                expected: "a table, or nothing to remove it".to_owned(),
+                values: vec![ValueView {
+                    value: String::new(),
+                    meaning: format!("Remove this {array}."),
+                }],
+            });
+        }
+        self.table(&path, &path, out);
+        if table.get("name").is_none() {
+            let label = label(table);
+            for view in out[start..].iter_mut().filter(|_| !label.is_empty()) {
+                view.description = format!("{} ({label}).", view.description.trim_end_matches('.'));
+            }
+        }
+    }
+
+    /// Lists the fields of a table, then those of the tables inside it. `shown` is the path that a user types for it.
+    fn table(&self, path: &[String], shown: &[String], out: &mut Vec<SettingView>) {
+        let fields = self.tables.get(path).into_iter().flatten();
+        let fields: Vec<&Field> = fields.filter(|it| self.is_listed(path, it)).collect();
+        for field in &fields {
+            let name = &field.doc.name;
+            out.extend(self.setting(&child(path, name), child(shown, name), field));
+        }
+        for Field { doc, .. } in fields {
+            self.table(&child(path, &doc.name), &child(shown, &doc.name), out);
+        }
+    }
+
+    fn is_listed(&self, table: &[String], field: &Field) -> bool {
+        let scenario = self.context.scenario;
+        let can = |ability| {
+            scenario
+                .cluster
+                .protocol
+                .family()
+                .refuses(ability)
+                .is_none()
+        };
+        let name = field.doc.name.as_str();
+        match (table.first().map(String::as_str), name) {
+            (None, _) => matches!(name, "duration" | "settle"),
+            (_, "name") | (Some("link"), "between" | "from" | "to") => false,
+            (_, "apply") => can(Ability::LateApply),
+            (_, "may_lead") => can(Ability::MayLead),
+            (_, "site") => !values::names(scenario, "site").is_empty(),
+            // A kind cannot change without the fields that go with it, so the table is set as a whole.
+            _ => !field.is_kind || name == "protocol",
+        }
+    }
+
+    fn setting(&self, path: &[String], shown: Vec<String>, field: &Field) -> Option<SettingView> {
+        let stated = get(&self.stated, path);
+        let inner = self.tables.get(path).map_or(&[][..], Vec::as_slice);
+        let kind = inner.iter().find(|it| it.is_kind);
+        // A table that only groups settings is represented by them.
+        if !inner.is_empty() && !inner.iter().any(|it| it.is_required) {
+            return None;
+        }
+        let current = self.current(path, field);
+        let mut offer = self.context.offer(field, kind, current.as_ref());
+        if stated.is_none() && offer.values.is_empty() && offer.is_compound {
+            return None;
+        }
+        let is_optional = !field.is_required && field.doc.default_value().is_none();
+        let is_alternative = matches!(path[0].as_str(), "fault" | "step" | "message" | "partition")
+            && field.doc.default.is_none();
+        if stated.is_some() && is_optional && !is_alternative {
+            offer.values.push(values::removal(&field.doc));
+        }
+        let default = field.doc.default.as_deref().filter(|it| *it != "none");
+        Some(SettingView {
+            path: Place(shown).to_string(),
+            current: current
+                .as_ref()
+                .map_or_else(|| default.unwrap_or(NOT_SET).replace('`', ""), typed),
+            description: field.doc.summary(),
+            expected: offer.expected,
+            values: offer.values,
+        })
+    }
+
+    /// The value in effect: stated, inherited or the default.
+    fn current(&self, path: &[String], field: &Field) -> Option<Item> {
+        // Of the tables inside a node, only these inherit field by field.
+        let inherits =
+            path.len() == 3 || path.get(2).is_some_and(|it| it == "disk" || it == "apply");
+        let item = get(&self.stated, path)
+            .or_else(|| implicit::inherited(&self.stated, path).filter(|_| inherits))
+            .or_else(|| get(&self.expanded, path).filter(|it| !it.is_table_like()));
+        let default = || match (path[0].as_str(), field.doc.name.as_str()) {
+            // A preset changes this default.
+            ("network" | "link", "delay") => {
+                distribution(&self.context.scenario.network.default.delay)
+                    .parse()
+                    .ok()
+            }
+            (_, "routing") => self.context.descriptions.default_of("routing"),
+            _ => field.doc.default_value(),
+        };
+        item.cloned().or_else(|| default().map(Item::Value))
+    }
+}
+
+/// What tells a numbered table from the others: `crash follower-1`, `leader to follower-2`.
+fn label(table: &Item) -> String {
+    let words = ["kind", "client", "do", "key", "node", "site"];
+    let mut words: Vec<&str> = words.iter().filter_map(|it| text_of(table, it)).collect();
+    if let Some([one, other]) = links::ends(table) {
+        let joint = if table.get("between").is_some() {
+            "and"
+        } else {
+            "to"
+        };
+        words.extend([one, joint, other]);
+    }
+    visible::line(&words.join(" ")).into_owned()
+}
