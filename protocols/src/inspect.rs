@@ -101,6 +101,15 @@ pub struct Leading {
     pub acknowledged: u64,
 }
 
+/// Where a replica gets its log from now.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Following {
+    /// The replica that it follows; `None` if it leads, or knows no leader.
+    pub upstream: Option<NodeId>,
+    /// The latest epoch that it knows; `None` if the protocol has no epochs or the leader never changes.
+    pub epoch: Option<u64>,
+}
+
 /// Consecutive entries of a log that are of one epoch. Two logs that have the same epoch at the same place agree up to there.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Stretch {
@@ -293,6 +302,11 @@ pub trait Inspect {
     fn progress(&self) -> Progress {
         self.delegate()
             .map_or(Progress::default(), Inspect::progress)
+    }
+
+    /// Whom it follows; `None` if the configuration alone decides that.
+    fn following(&self) -> Option<Following> {
+        self.delegate()?.following()
     }
 
     /// What its log is made of.

@@ -2,7 +2,9 @@
 //! so that nobody who draws has to compute what it means.
 
 mod boxes;
+mod cluster;
 mod columns;
+mod diagram;
 mod leaders;
 mod section;
 mod settings;
@@ -15,7 +17,12 @@ use crate::history::OperationId;
 use seedbed_sim::{EventId, Fault, FaultId, Instant, NodeId, Span};
 
 pub use boxes::{BarsView, FactView, PartKind, PartView, RowView};
+pub use cluster::{ClusterShape, ClusterView, Flow, LinkView, MemberView};
 pub use columns::{Cell, Columns};
+pub use diagram::{
+    ArrowView, AxisPoint, BandKind, BandView, CausalityView, Delivery, DiagramQuery, DiagramView,
+    Emphasis, MessageKind, OperationBarView, TimeAxis,
+};
 pub use leaders::ReignView;
 pub use section::{MarkView, PlacesView, SectionView, Shown};
 pub use settings::{SettingView, ValueView};

@@ -53,7 +53,7 @@ pub use fault::{
 };
 pub use ids::{EventId, FaultId, FileHandle, Incarnation, NodeId, RequestId, SyncTicket};
 pub use network::{
-    Impairments, LinkKind, LinkRule, LinkSpec, NetworkSpec, Rate, TRANSMISSIONS_MAX,
+    Impairments, LinkKind, LinkRule, LinkSpec, LinkState, NetworkSpec, Rate, TRANSMISSIONS_MAX,
 };
 pub use observer::Observer;
 pub use passage::{Journey, LinkModel};

@@ -66,6 +66,19 @@ pub struct Impairments {
     pub rate: Option<Rate>,
 }
 
+/// One direction between two nodes at one moment, including the faults that are active.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LinkState {
+    /// The mean time that a transmission travels.
+    pub mean_delay: Span,
+    /// The chance that a transmission is lost.
+    pub loss_per_million: u32,
+    /// Whether a cut or a partition blocks it.
+    pub is_cut: bool,
+    /// Whether any fault affects it.
+    pub is_faulty: bool,
+}
+
 /// How much a link can carry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Rate {
@@ -127,7 +140,7 @@ impl NetworkSpec {
     }
 
     /// What lies from one node to another, which is not itself.
-    pub(crate) fn between(&self, from: NodeId, to: NodeId) -> &LinkSpec {
+    pub fn between(&self, from: NodeId, to: NodeId) -> &LinkSpec {
         match self.class_of(from, to) {
             0 | 1 => &self.default,
             rule => &self.rules[usize::from(rule) - 2].spec,
@@ -199,6 +212,11 @@ impl Network {
     #[inline]
     pub(crate) fn link(&mut self, from: NodeId, to: NodeId) -> &LinkSpec {
         self.link_and_lines(from, to).0
+    }
+
+    /// The link from one node to another, without filling the cache.
+    pub(crate) fn between(&self, from: NodeId, to: NodeId) -> &LinkSpec {
+        self.spec.between(from, to)
     }
 
     /// What lies from one node to another, and what links remember.

@@ -19,6 +19,7 @@ pub mod cli;
 #[cfg(not(target_family = "wasm"))]
 pub mod crash;
 pub mod draw;
+pub mod figures;
 pub mod host;
 pub mod layout;
 pub mod model;

@@ -6,6 +6,7 @@ use seedbed_protocols::replication::chain::{Config, Message, Note, Planted, SETT
 use seedbed_sim::{NodeId, Span};
 
 use super::services::ServiceKind;
+use super::wiring::Wiring;
 use super::{Ability, Family, Protocol, declared};
 use crate::file::cluster::Members;
 use crate::file::model::{Cluster, Scenario, Service};
@@ -56,6 +57,14 @@ impl Family for Settings {
 
     fn message_kinds(&self) -> &'static [&'static str] {
         Message::KINDS
+    }
+
+    fn periodic_kinds(&self) -> &'static [&'static str] {
+        &["heartbeat", "report", "chain", "append-ok", "acknowledged"]
+    }
+
+    fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
+        Wiring::chain(scenario)
     }
 
     fn note_kinds(&self) -> &'static [&'static str] {

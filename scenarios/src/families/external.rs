@@ -9,8 +9,9 @@ use std::ops::RangeInclusive;
 use std::panic::{RefUnwindSafe, UnwindSafe};
 
 use seedbed_protocols::settings::Setting;
-use seedbed_sim::NodeId;
+use seedbed_sim::{NodeId, Span};
 
+use super::wiring::Wiring;
 use super::{Ability, Family, OnNodes, Protocol, declared};
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
@@ -140,6 +141,10 @@ impl<P: ExternalProtocol> Family for FamilyOf<P> {
 
     fn message_kinds(&self) -> &'static [&'static str] {
         P::MESSAGE_KINDS
+    }
+
+    fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
+        Wiring::mesh(&scenario.groups().concat())
     }
 
     fn note_kinds(&self) -> &'static [&'static str] {

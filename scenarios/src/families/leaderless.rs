@@ -7,6 +7,7 @@ use seedbed_protocols::replication::leaderless::{
 };
 use seedbed_sim::{NodeId, Span};
 
+use super::wiring::Wiring;
 use super::{Ability, Family, Placement, Protocol, declared};
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
@@ -79,6 +80,14 @@ impl Family for Settings {
 
     fn message_kinds(&self) -> &'static [&'static str] {
         Message::KINDS
+    }
+
+    fn periodic_kinds(&self) -> &'static [&'static str] {
+        &["gossip", "roots"]
+    }
+
+    fn wiring(&self, scenario: &Scenario, _: Span) -> Wiring {
+        Wiring::mesh(&scenario.groups().concat())
     }
 
     fn note_kinds(&self) -> &'static [&'static str] {

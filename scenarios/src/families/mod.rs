@@ -24,10 +24,12 @@ pub(crate) mod bugs;
 pub(crate) mod declared;
 mod external;
 pub(crate) mod services;
+mod wiring;
 
 use seedbed_protocols::inspect::Role;
-use seedbed_sim::NodeId;
+use seedbed_sim::{NodeId, Span};
 
+use self::wiring::Wiring;
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
 use crate::file::reader;
@@ -229,6 +231,16 @@ pub(crate) trait Family {
     /// The part of a replica that is down and can't be asked; `None`: what it is as the scenario begins.
     fn role_when_down(&self) -> Option<Role> {
         None
+    }
+
+    /// Which replicas are configured to send writes to which, at a time since the start.
+    fn wiring(&self, scenario: &Scenario, _at: Span) -> Wiring {
+        Wiring::tree(scenario)
+    }
+
+    /// The kinds of messages that an idle cluster keeps sending. The live diagram hides them unless an operation caused them.
+    fn periodic_kinds(&self) -> &'static [&'static str] {
+        &["heartbeat"]
     }
 
     /// Which followers follow others.

@@ -4,18 +4,20 @@
 
 use seedbed_protocols::inspect::Role;
 use seedbed_protocols::replication::multi_leader::handler::Handler;
-use seedbed_protocols::replication::multi_leader::topology::{Rewiring, Shape};
+use seedbed_protocols::replication::multi_leader::topology::{Rewiring, Shape, Topology};
 use seedbed_protocols::replication::multi_leader::{
     Config, Conflicts, Home, Message, Note, Planted, SETTINGS, WritesAt,
 };
 use seedbed_sim::{NodeId, Span};
 
+use super::wiring::{MESH_MAX, Wiring};
 use super::{Ability, Family, Protocol, declared};
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
 use crate::file::reader::{Table, Value};
 use crate::file::write::{inline, text};
 use crate::session::host::Hosted;
+use crate::view::ClusterShape;
 
 pub(super) use seedbed_protocols::replication::multi_leader::Node;
 pub use seedbed_protocols::replication::multi_leader::Settings;
@@ -79,6 +81,33 @@ impl Family for Settings {
 
     fn message_kinds(&self) -> &'static [&'static str] {
         Message::KINDS
+    }
+
+    fn periodic_kinds(&self) -> &'static [&'static str] {
+        &["report"]
+    }
+
+    fn wiring(&self, scenario: &Scenario, at: Span) -> Wiring {
+        let settings = configured(self, scenario);
+        let leaders: Vec<NodeId> = settings.leaders().collect();
+        let replicas = scenario.node_ids().take(scenario.replicas.len());
+        if self.topology == Shape::AllToAll && leaders.len() > MESH_MAX {
+            let mut wiring = Wiring::mesh(&leaders);
+            let followers = replicas.filter_map(|id| Some((settings.follows[id.index()]?, id)));
+            wiring.links.extend(followers);
+            return wiring;
+        }
+        let topology = Topology::new(&settings);
+        let mut links = Vec::new();
+        for from in replicas {
+            links.extend(topology.receivers(from, at).iter().map(|to| (from, *to)));
+        }
+        let shape = match self.topology {
+            Shape::Star => ClusterShape::Star,
+            Shape::Tree => ClusterShape::Tree,
+            Shape::AllToAll | Shape::Ring | Shape::Links => ClusterShape::Ring,
+        };
+        Wiring { shape, links }
     }
 
     fn note_kinds(&self) -> &'static [&'static str] {

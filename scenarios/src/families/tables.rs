@@ -69,6 +69,10 @@ impl Family for Settings {
         Message::KINDS
     }
 
+    fn periodic_kinds(&self) -> &'static [&'static str] {
+        &["heartbeat", "applied"]
+    }
+
     fn note_kinds(&self) -> &'static [&'static str] {
         Note::KINDS
     }

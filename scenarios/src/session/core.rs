@@ -12,6 +12,7 @@ use seedbed_sim::{
 };
 
 use super::apart::ApartLog;
+use super::causality::CausalIndex;
 use super::commit_waits::CommitWaits;
 use super::contents::final_state;
 use super::driver::Planned;
@@ -151,6 +152,8 @@ pub(super) struct Core<P: Hosted> {
     pub(super) commit_waits: CommitWaits,
     /// What the replicas' engines did, kept when the whole trace is.
     pub(super) engine_events: EngineEvents,
+    /// The effects of each event, kept when the whole trace is.
+    pub(super) causal_index: CausalIndex,
     /// Notes in words, kept when the whole trace is.
     pub(super) notes: ChunkedVec<(EventId, Arc<str>)>,
     /// How long handlers took, by the event that called them, where they took any time; kept when the whole trace is.
@@ -196,6 +199,7 @@ impl<P: Hosted> Core<P> {
             apart: ApartLog::default(),
             commit_waits: CommitWaits::new(plan.replica_count()),
             engine_events: EngineEvents::new(plan.replica_count()),
+            causal_index: CausalIndex::default(),
             notes: ChunkedVec::default(),
             took: ChunkedVec::default(),
             arrived: ChunkedVec::default(),
@@ -438,6 +442,7 @@ impl<P: Hosted> Core<P> {
 
     /// Keeps what stands beside the records of the step.
     fn keep(&mut self, plan: &Plan, details: Details<P::Note>) {
+        self.causal_index.extend(self.world.trace(), &plan.scenario);
         for (event, note) in details.notes {
             self.notes.push((event, P::tell(&note, &plan.names).into()));
         }

@@ -2,11 +2,14 @@
 
 mod agenda;
 mod apart;
+mod causality;
 mod checkpoints;
+mod cluster;
 mod commit_waits;
 mod contents;
 mod core;
 pub mod determinism;
+mod diagram;
 mod driver;
 mod engine_events;
 mod event_text;
@@ -47,7 +50,10 @@ use crate::history::{History, Operation};
 use crate::nemesis::Kind;
 use crate::report::Report;
 use crate::trace::TraceEvent;
-use crate::view::{AnomalyView, LogLine, OperationView, View, Window};
+use crate::view::{
+    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, LogLine, OperationView,
+    View, Window,
+};
 
 /// What a person did to a run that the scenario did not.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -136,6 +142,21 @@ pub trait Session: Send {
 
     /// What can be seen now.
     fn view(&self, window: Window) -> View;
+
+    /// The space-time diagram up to now. It has messages only with [`Keep::Everything`].
+    fn diagram(&self, _query: &DiagramQuery) -> DiagramView {
+        DiagramView::default()
+    }
+
+    /// The shape and the links of the cluster now.
+    fn cluster(&self) -> ClusterView {
+        ClusterView::default()
+    }
+
+    /// The causes of an event, and its effects so far; `None` if it has not happened or the trace is not kept.
+    fn causality(&self, _event: EventId) -> Option<CausalityView> {
+        None
+    }
 
     /// Every event of the trace so far, in order, in words: what a trace file holds.
     fn trace(&self) -> Box<dyn Iterator<Item = LogLine> + '_>;

@@ -20,7 +20,10 @@ use crate::history::{History, Operation, OperationId};
 use crate::nemesis::{self, Kind};
 use crate::report::Report;
 use crate::trace::TraceEvent;
-use crate::view::{AnomalyView, LogLine, OperationView, View, Window};
+use crate::view::{
+    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, LogLine, OperationView,
+    View, Window,
+};
 
 /// What a person did, as which step and when.
 #[derive(Clone, Debug)]
@@ -242,6 +245,19 @@ impl<P: Hosted> Session for Run<P> {
 
     fn view(&self, window: Window) -> View {
         views::view(&self.plan, &self.core, window)
+    }
+
+    fn diagram(&self, query: &DiagramQuery) -> DiagramView {
+        super::diagram::view(&self.plan, &self.core, query)
+    }
+
+    fn cluster(&self) -> ClusterView {
+        super::cluster::view(&self.plan, &self.core)
+    }
+
+    fn causality(&self, event: EventId) -> Option<CausalityView> {
+        let (trace, index) = (self.core.world.trace(), &self.core.causal_index);
+        super::causality::view(trace, index, event, &|event| self.event_line(event))
     }
 
     fn trace(&self) -> Box<dyn Iterator<Item = LogLine> + '_> {

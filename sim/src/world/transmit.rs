@@ -1,7 +1,7 @@
 //! From one node to another: what the network does to a message.
 
 use super::{DropReason, Pending, World};
-use crate::network::{LinkKind, LinkSpec};
+use crate::network::{LinkKind, LinkSpec, LinkState};
 use crate::passage::{Crossing, Passage};
 use crate::random::{Fate, PathKey, Purpose, fate, happens};
 use crate::schedule::{MessageFate, MessageName, MessageSent};
@@ -33,6 +33,38 @@ pub(super) struct Envelope<P: Process> {
 }
 
 impl<P: Process> World<P> {
+    /// The link from one node to another as it is now.
+    pub fn link_state(&self, from: NodeId, to: NodeId) -> LinkState {
+        let (spec, effect) = (self.network.between(from, to), self.link_effect(from, to));
+        let mut state = LinkState {
+            mean_delay: spec.delay.mean() + effect.extra_delay,
+            loss_per_million: spec
+                .loss_per_million
+                .saturating_add(effect.loss_per_million)
+                .min(1_000_000),
+            is_cut: effect.cut.is_some(),
+            is_faulty: effect.cut.is_some(),
+        };
+        for active in &self.faults {
+            if active.fault.link().is_some_and(|it| it.covers(from, to)) {
+                state.is_faulty = true;
+                if let Fault::Jitter { extra, .. } = &active.fault {
+                    state.mean_delay += extra.mean();
+                }
+            }
+        }
+        state
+    }
+
+    /// The send event and the arrival time of each message of [`in_flight`](Self::in_flight), unsorted.
+    pub fn arrivals(&self) -> impl Iterator<Item = (EventId, Instant)> {
+        let travelling = self.queue.iter().filter_map(|(at, pending)| match pending {
+            Pending::Message(envelope) => Some((envelope.cause, at)),
+            _ => None,
+        });
+        travelling.chain(self.held.iter().map(|it| (it.cause, Instant::NEVER)))
+    }
+
     /// Hands a message to the network, `after` the begin of the handler that sends it.
     pub(super) fn transmit(
         &mut self,

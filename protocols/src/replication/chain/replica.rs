@@ -169,6 +169,13 @@ impl Inspect for Replica {
         Some(self.state.positions(&self.log))
     }
 
+    fn following(&self) -> Option<inspect::Following> {
+        Some(inspect::Following {
+            upstream: self.upstream.as_ref().map(|it| it.node),
+            epoch: self.chain.as_ref().map(|chain| chain.epoch.0),
+        })
+    }
+
     fn status(&self) -> Status {
         let role = match self.role {
             Role::Outside => inspect::Role::Spare,

@@ -17,7 +17,7 @@ pub(super) const HEARTBEATS_OF_SILENCE: u64 = 4;
 /// What a replica knows of the one before it.
 #[derive(Clone, Debug)]
 pub(super) struct Upstream {
-    node: NodeId,
+    pub(super) node: NodeId,
     /// This log is a beginning of that one's, which was durable to here when it said so. `None`: it has not said so.
     had: Option<LogIndex>,
     asked_at: LocalInstant,

@@ -120,6 +120,16 @@ impl Inspect for Replica {
         }
     }
 
+    fn following(&self) -> Option<inspect::Following> {
+        Some(inspect::Following {
+            upstream: match &self.role {
+                Role::Follower(follower) => Some(follower.leader()),
+                Role::Leader(_) | Role::Unled(_) => None,
+            },
+            epoch: self.member.is_some().then_some(self.core.config.epoch.0),
+        })
+    }
+
     fn log(&self) -> Option<LogStatus> {
         Some(LogStatus {
             holds: self.core.log.stretches(self.core.log.before().index),

@@ -46,6 +46,10 @@ impl Family for Settings {
         Message::KINDS
     }
 
+    fn periodic_kinds(&self) -> &'static [&'static str] {
+        &["heartbeat", "append-ok", "alive", "applied", "how-far", "so-far"]
+    }
+
     fn note_kinds(&self) -> &'static [&'static str] {
         Note::KINDS
     }

@@ -1,0 +1,63 @@
+//! Which replica sends writes to which, for the picture of the cluster.
+
+use seedbed_sim::NodeId;
+
+use crate::file::model::Scenario;
+use crate::view::ClusterShape;
+
+/// With more replicas than this, links between all pairs would hide everything else.
+pub(super) const MESH_MAX: usize = 6;
+
+/// The replication topology that a scenario configures.
+pub(crate) struct Wiring {
+    pub(crate) shape: ClusterShape,
+    /// Senders and their receivers.
+    pub(crate) links: Vec<(NodeId, NodeId)>,
+}
+
+impl Wiring {
+    /// Each follower is linked to its upstream, or else to the first leader of its partition.
+    pub(super) fn tree(scenario: &Scenario) -> Self {
+        let upstreams = scenario.cluster.protocol.family().upstreams();
+        let mut links = Vec::new();
+        for group in scenario.groups() {
+            let Some(&leader) = group.iter().find(|id| scenario.leads_first(**id)) else {
+                continue;
+            };
+            for follower in group.into_iter().filter(|id| *id != leader) {
+                let upstream = upstreams.iter().find(|it| it.follower == follower);
+                links.push((upstream.map_or(leader, |it| it.upstream), follower));
+            }
+        }
+        Self {
+            shape: ClusterShape::Tree,
+            links,
+        }
+    }
+
+    /// Each replica is linked to the next.
+    pub(super) fn chain(scenario: &Scenario) -> Self {
+        let successors = 1..scenario.replicas.len() as u32;
+        Self {
+            shape: ClusterShape::Chain,
+            links: successors.map(|id| (NodeId(id - 1), NodeId(id))).collect(),
+        }
+    }
+
+    /// Any replica may send to any other. In a large cluster, only neighbours on the circle are listed.
+    pub(super) fn mesh(replicas: &[NodeId]) -> Self {
+        let count = replicas.len();
+        let reach = if count > MESH_MAX { 1 } else { count / 2 };
+        let mut links = Vec::new();
+        for (index, &replica) in replicas.iter().enumerate() {
+            for distance in 1..=reach {
+                let other = replicas[(index + distance) % count];
+                links.extend([(replica, other), (other, replica)]);
+            }
+        }
+        Self {
+            shape: ClusterShape::Ring,
+            links,
+        }
+    }
+}

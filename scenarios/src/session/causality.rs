@@ -1,0 +1,194 @@
+//! The causal graph in both directions.
+//!
+//! The trace gives each event its cause. [`CausalIndex`] adds the reverse edges as a run proceeds, at 12 bytes per event, so that
+//! a picture costs time in proportion to what it shows and not to the length of the run.
+
+use std::collections::BTreeSet;
+use std::iter::successors;
+use std::sync::Arc;
+
+use seedbed_sim::{ChunkedVec, EventId, Instant, NodeId, Record, RecordKind, Trace};
+
+use crate::file::model::Scenario;
+use crate::view::{CausalityView, LogLine};
+
+const CAUSES_MAX: usize = 64;
+const EFFECTS_MAX: usize = 512;
+const PAGE_SIZE: usize = 1024;
+
+/// Indexes over a full trace. Forks share its pages until they write to them.
+#[derive(Clone, Default)]
+pub(super) struct CausalIndex {
+    /// By event number.
+    pages: Vec<Arc<[Edges; PAGE_SIZE]>>,
+    event_count: u32,
+    /// The sends of periodic messages, such as heartbeats and their answers.
+    pub(super) heartbeats: ChunkedVec<EventId>,
+    /// All other sends.
+    pub(super) sends: ChunkedVec<EventId>,
+    /// When nodes were down, in the order in which they went down.
+    pub(super) downtimes: Arc<Vec<Downtime>>,
+}
+
+/// The time from a crash or halt to the next boot.
+#[derive(Clone, Copy)]
+pub(super) struct Downtime {
+    pub(super) node: NodeId,
+    pub(super) from: Instant,
+    pub(super) to: Option<Instant>,
+}
+
+/// Event numbers, with 0 for none. The direct effects of an event form a linked list.
+#[derive(Clone, Copy, Default)]
+struct Edges {
+    origin: u32,
+    last_effect: u32,
+    previous_sibling: u32,
+}
+
+impl CausalIndex {
+    /// Adds the events that were recorded since the last call.
+    pub(super) fn extend(&mut self, trace: &Trace, scenario: &Scenario) {
+        while let Some(number) = self.event_count.checked_add(1)
+            && let Some(record) = trace.get(EventId(number.into()))
+        {
+            self.event_count = number;
+            let event = EventId(number.into());
+            // A client's timers are retries, which belong to its operation. A replica's timers start something new.
+            let is_origin = record.cause == EventId::OUTSIDE
+                || record.kind == RecordKind::Invoke
+                || (record.kind == RecordKind::Timer && scenario.client(record.node).is_none());
+            let cause = self.edges_mut(record.cause);
+            let edges = Edges {
+                origin: if is_origin { number } else { cause.origin },
+                last_effect: 0,
+                previous_sibling: std::mem::replace(&mut cause.last_effect, number),
+            };
+            *self.edges_mut(event) = edges;
+            if record.kind != RecordKind::Send {
+                self.track_downtime(record);
+            } else if self.is_heartbeat(trace, scenario, event) {
+                self.heartbeats.push(event);
+            } else {
+                self.sends.push(event);
+            }
+        }
+    }
+
+    /// Whether a send is of a periodic kind and belongs to no operation.
+    pub(super) fn is_heartbeat(&self, trace: &Trace, scenario: &Scenario, send: EventId) -> bool {
+        let periodic = scenario.cluster.protocol.family().periodic_kinds();
+        trace
+            .get(self.origin(send))
+            .is_some_and(|it| it.kind != RecordKind::Invoke)
+            && trace
+                .get(send)
+                .is_some_and(|it| periodic.contains(&trace.kind_of(it).0))
+    }
+
+    fn track_downtime(&mut self, record: &Record) {
+        let node = record.node;
+        match record.kind {
+            RecordKind::Crash | RecordKind::Halt => {
+                let from = Instant::from_nanos(record.detail);
+                Arc::make_mut(&mut self.downtimes).push(Downtime {
+                    node,
+                    from,
+                    to: None,
+                });
+            }
+            RecordKind::Boot => {
+                let downtimes = Arc::make_mut(&mut self.downtimes).iter_mut().rev();
+                for downtime in downtimes
+                    .filter(|it| it.node == node)
+                    .take_while(|it| it.to.is_none())
+                {
+                    downtime.to = Some(record.at);
+                }
+            }
+            _ => {}
+        }
+    }
+
+    /// The invocation, replica's timer, boot or fault that an event goes back to.
+    pub(super) fn origin(&self, event: EventId) -> EventId {
+        EventId(self.edges(event).origin.into())
+    }
+
+    /// The events that name this one as their cause, latest first.
+    pub(super) fn direct_effects(&self, event: EventId) -> impl Iterator<Item = EventId> {
+        let some = |number: u32| (number != 0).then_some(EventId(number.into()));
+        successors(some(self.edges(event).last_effect), move |it| {
+            some(self.edges(*it).previous_sibling)
+        })
+    }
+
+    /// The earliest direct and indirect effects of an event, in order.
+    pub(super) fn effects(&self, trace: &Trace, event: EventId) -> Vec<EventId> {
+        let mut effects = Vec::new();
+        let mut pending = BTreeSet::from([event]);
+        while effects.len() < EFFECTS_MAX
+            && let Some(next) = pending.pop_first()
+        {
+            if next != event {
+                effects.push(next);
+            }
+            pending.extend(
+                self.direct_effects(next)
+                    .filter(|it| !is_repeated_timer(trace, *it)),
+            );
+        }
+        effects
+    }
+
+    fn edges(&self, event: EventId) -> Edges {
+        let index = event.0 as usize;
+        self.pages
+            .get(index / PAGE_SIZE)
+            .map_or_else(Edges::default, |page| page[index % PAGE_SIZE])
+    }
+
+    fn edges_mut(&mut self, event: EventId) -> &mut Edges {
+        let index = event.0 as usize;
+        if index / PAGE_SIZE == self.pages.len() {
+            self.pages.push(Arc::new([Edges::default(); PAGE_SIZE]));
+        }
+        &mut Arc::make_mut(&mut self.pages[index / PAGE_SIZE])[index % PAGE_SIZE]
+    }
+}
+
+/// The nearest causes of an event, oldest first.
+pub(super) fn causes(trace: &Trace, event: EventId) -> Vec<EventId> {
+    let cause = |event: &EventId| {
+        let cause = trace.get(*event)?.cause;
+        (cause != EventId::OUTSIDE && !is_repeated_timer(trace, *event)).then_some(cause)
+    };
+    let mut causes: Vec<EventId> = successors(cause(&event), cause).take(CAUSES_MAX).collect();
+    causes.reverse();
+    causes
+}
+
+/// Whether a timer was set by a timer of its own kind. Such chains span the whole run and explain nothing.
+fn is_repeated_timer(trace: &Trace, event: EventId) -> bool {
+    let timer = |event| trace.get(event).filter(|it| it.kind == RecordKind::Timer);
+    timer(event).is_some_and(|it| {
+        timer(it.cause).is_some_and(|cause| trace.kind_of(cause) == trace.kind_of(it))
+    })
+}
+
+pub(super) fn view(
+    trace: &Trace,
+    index: &CausalIndex,
+    event: EventId,
+    line: &dyn Fn(EventId) -> Option<LogLine>,
+) -> Option<CausalityView> {
+    Some(CausalityView {
+        event: line(event)?,
+        causes: causes(trace, event).into_iter().filter_map(line).collect(),
+        effects: index
+            .effects(trace, event)
+            .into_iter()
+            .filter_map(line)
+            .collect(),
+    })
+}

@@ -1,0 +1,189 @@
+//! The view of the cluster: the family's topology, corrected by whom each replica follows now, over the network as it is now.
+
+use std::collections::{BTreeMap, VecDeque};
+
+use seedbed_protocols::inspect::{Following, Inspect};
+use seedbed_sim::{ActiveFault, Instant, LinkState, NodeId, Span};
+
+use super::core::Core;
+use super::diagram::message_kind;
+use super::plan::Plan;
+use super::protocol::Hosted;
+use crate::history::History;
+use crate::view::{ClusterView, Flow, LinkView, MemberView};
+
+/// Up to this many replicas and services, every pair that a partition separates is listed.
+const ALL_CUTS_MAX: usize = 6;
+/// How many of the latest operations are searched for the replica that each client last used.
+const RECENT_OPERATIONS: usize = 32;
+
+/// What the view needs from a run, whatever its protocol.
+struct Source<'a> {
+    plan: &'a Plan,
+    now: Instant,
+    history: &'a History,
+    faults: &'a [ActiveFault],
+    process: &'a dyn Fn(NodeId) -> Option<&'a dyn Inspect>,
+    link: &'a dyn Fn(NodeId, NodeId) -> LinkState,
+}
+
+pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>) -> ClusterView {
+    let world = &core.world;
+    Source {
+        plan,
+        now: world.now(),
+        history: &core.lifecycle.history,
+        faults: world.faults(),
+        process: &|id| world.process(id).map(|it| it as &dyn Inspect),
+        link: &|from, to| world.link_state(from, to),
+    }
+    .view()
+}
+
+impl Source<'_> {
+    fn view(&self) -> ClusterView {
+        let scenario = &self.plan.scenario;
+        let protocol = &scenario.cluster.protocol;
+        let initial = protocol.family().wiring(scenario, Span::ZERO);
+        let parents = parents(scenario.node_count(), &initial.links);
+        let member = |id: NodeId| MemberView {
+            parent: parents[id.index()],
+            epoch: self.following(id).and_then(|it| it.epoch),
+            position: (self.process)(id)
+                .and_then(Inspect::positions)
+                .map(|it| it.applied),
+        };
+        let mut links: BTreeMap<(NodeId, NodeId), LinkView> = BTreeMap::new();
+        for (pairs, flow) in [
+            (self.replication_links(), Flow::OneWay),
+            (self.other_links(), Flow::None),
+        ] {
+            for (from, to) in pairs.into_iter().filter(|(from, to)| from != to) {
+                let link = links
+                    .entry((from.min(to), from.max(to)))
+                    .or_insert_with(|| self.link_view(from, to, flow));
+                if flow == Flow::OneWay && link.from == to {
+                    link.flow = Flow::BothWays;
+                }
+            }
+        }
+        ClusterView {
+            shape: initial.shape,
+            members: scenario.node_ids().map(member).collect(),
+            links: links.into_values().collect(),
+            kinds: protocol
+                .message_kinds()
+                .iter()
+                .map(|name| message_kind(scenario, name))
+                .collect(),
+        }
+    }
+
+    fn following(&self, id: NodeId) -> Option<Following> {
+        (self.process)(id)?.following()
+    }
+
+    fn replication_links(&self) -> Vec<(NodeId, NodeId)> {
+        let scenario = &self.plan.scenario;
+        let family = scenario.cluster.protocol.family();
+        let configured = family.wiring(scenario, self.now.since(Instant::ZERO)).links;
+        let mut links: Vec<_> = scenario
+            .node_ids()
+            .filter_map(|id| Some((self.following(id)?.upstream?, id)))
+            .collect();
+        // A replica that cannot say whom it follows keeps its configured link, unless the others have moved on.
+        if links.iter().all(|link| configured.contains(link)) {
+            links.extend(
+                configured
+                    .iter()
+                    .filter(|(_, to)| self.following(*to).is_none()),
+            );
+        }
+        links
+    }
+
+    /// The links that faults affect, and those over which clients got their latest answers.
+    fn other_links(&self) -> Vec<(NodeId, NodeId)> {
+        let scenario = &self.plan.scenario;
+        let mut links: Vec<_> = self
+            .faults
+            .iter()
+            .filter_map(|it| it.fault.link())
+            .map(|it| (it.from, it.to))
+            .collect();
+        let servers = scenario.replicas.len() + scenario.services.len();
+        if servers <= ALL_CUTS_MAX {
+            for from in scenario.node_ids().take(servers) {
+                let is_cut = |to: &NodeId| {
+                    self.faults
+                        .iter()
+                        .any(|it| it.fault.cuts(from, *to).is_some())
+                };
+                links.extend(
+                    scenario
+                        .node_ids()
+                        .take(servers)
+                        .filter(is_cut)
+                        .map(|to| (from, to)),
+                );
+            }
+        }
+        let mut clients = Vec::new();
+        for operation in self.history.operations().rev().take(RECENT_OPERATIONS) {
+            let client = scenario.client_id(operation.session.0 as usize);
+            if !clients.contains(&client)
+                && let Some(name) = operation
+                    .completed
+                    .as_ref()
+                    .and_then(|it| it.replica.as_deref())
+                && let Some(replica) = self.plan.names.iter().position(|it| it == name)
+            {
+                clients.push(client);
+                links.push((client, NodeId(replica as u32)));
+            }
+        }
+        links
+    }
+
+    fn link_view(&self, from: NodeId, to: NodeId, flow: Flow) -> LinkView {
+        let (there, back) = ((self.link)(from, to), (self.link)(to, from));
+        LinkView {
+            from,
+            to,
+            flow,
+            delay: there.mean_delay.max(back.mean_delay),
+            loss_per_million: there.loss_per_million.max(back.loss_per_million),
+            is_cut: there.is_cut,
+            is_cut_back: back.is_cut,
+            is_faulty: there.is_faulty || back.is_faulty,
+        }
+    }
+}
+
+/// A breadth-first spanning forest. Nodes that receive from nobody are preferred as roots.
+fn parents(node_count: usize, links: &[(NodeId, NodeId)]) -> Vec<Option<NodeId>> {
+    let mut receivers = vec![Vec::new(); node_count];
+    let mut receives = vec![false; node_count];
+    for (from, to) in links {
+        receivers[from.index()].push(to.index());
+        receives[to.index()] = true;
+    }
+    let mut parents = vec![None; node_count];
+    let mut visited = vec![false; node_count];
+    for root in (0..node_count)
+        .filter(|it| !receives[*it])
+        .chain(0..node_count)
+    {
+        visited[root] = true;
+        let mut pending = VecDeque::from([root]);
+        while let Some(parent) = pending.pop_front() {
+            for &child in &receivers[parent] {
+                if !std::mem::replace(&mut visited[child], true) {
+                    parents[child] = Some(NodeId(parent as u32));
+                    pending.push_back(child);
+                }
+            }
+        }
+    }
+    parents
+}

@@ -1,0 +1,123 @@
+//! The three time axes: linear, scrolling and fitted.
+//!
+//! The last two are linear while something happens. A gap between two events that is longer than a threshold grows only with the
+//! logarithm of its length, and is marked as compressed. The order of events is always preserved.
+
+use seedbed_sim::{Instant, Span};
+
+use crate::view::{AxisPoint, Delivery, DiagramView, TimeAxis};
+
+/// The position of the present in a full window. Messages in flight end to the right of it.
+const NOW: i64 = TimeAxis::WIDTH * 86 / 100;
+/// The position of the first event in a window that is not full.
+const MARGIN: i64 = TimeAxis::WIDTH / 50;
+/// The length, in arbitrary units, of a gap as long as the threshold.
+const GAP: i64 = 10_000;
+/// A fitted axis makes room for the ends of at most this many bands.
+const FITTED_BANDS_MAX: usize = 8;
+
+/// The last `span` before `now`, or the first of the run.
+pub(super) fn linear(now: Instant, span: Span) -> TimeAxis {
+    let span = span.as_nanos().clamp(1, u64::MAX / 64);
+    let from = now.as_nanos().saturating_sub(span);
+    let point = |nanos: u64| AxisPoint {
+        at: Instant::from_nanos(nanos),
+        position: ((i128::from(nanos) - i128::from(from)) * i128::from(NOW) / i128::from(span))
+            as i64,
+        is_compressed: false,
+    };
+    // The axis extends beyond both edges, so that messages that cross an edge keep their slope.
+    let ends = [
+        from.saturating_sub(16 * span),
+        from,
+        from.saturating_add(16 * span),
+    ];
+    TimeAxis {
+        points: ends.map(point).to_vec(),
+    }
+}
+
+/// A constant scale. The picture grows to the right until it is full, and then scrolls.
+pub(super) fn scrolling(view: &DiagramView, hop: Span, columns: u16) -> TimeAxis {
+    let threshold = hop.saturating_mul(2);
+    let mut points = measure(&event_times(view, Instant::ZERO, usize::MAX), threshold);
+    let gap_width = TimeAxis::WIDTH / (3 + i64::from(columns) / 20);
+    let length = points.last().map_or(0, |it| it.position * gap_width / GAP);
+    for point in &mut points {
+        point.position = point.position * gap_width / GAP + MARGIN.min(NOW - length);
+    }
+    with_future(points, threshold, gap_width)
+}
+
+/// Everything from `view.from` to the present, at the scale that fills the window.
+pub(super) fn fitted(view: &DiagramView, hop: Span) -> TimeAxis {
+    let threshold = hop.saturating_mul(3);
+    let mut points = measure(&event_times(view, view.from, FITTED_BANDS_MAX), threshold);
+    let length = points.last().map_or(0, |it| it.position).max(GAP);
+    for point in &mut points {
+        point.position = MARGIN + point.position * (NOW - MARGIN) / length;
+    }
+    with_future(points, threshold, GAP * (NOW - MARGIN) / length)
+}
+
+/// The times at which something in the view begins or ends, from `from` to the present, in order.
+fn event_times(view: &DiagramView, from: Instant, bands_max: usize) -> Vec<Instant> {
+    let mut times = vec![from, view.to];
+    for message in &view.messages {
+        times.push(message.left_at);
+        if message.delivery != Delivery::InFlight {
+            times.push(message.ends_at);
+        }
+    }
+    times.extend(view.operations.iter().flat_map(|it| [it.from, it.to]));
+    let bands = view
+        .bands
+        .iter()
+        .rev()
+        .filter(|it| it.to >= from)
+        .take(bands_max);
+    times.extend(bands.flat_map(|it| [it.from, it.to]));
+    times.retain(|at| (from..=view.to).contains(at));
+    times.sort_unstable();
+    times.dedup();
+    times
+}
+
+fn measure(times: &[Instant], threshold: Span) -> Vec<AxisPoint> {
+    let mut points: Vec<AxisPoint> = Vec::with_capacity(times.len());
+    for &at in times {
+        let (gap, start) = points
+            .last()
+            .map_or((Span::ZERO, 0), |it| (at.since(it.at), it.position));
+        let ratio = gap.as_nanos() as f64 / threshold.as_nanos() as f64;
+        let is_compressed = gap > threshold;
+        let length = if is_compressed {
+            1.0 + libm::log(ratio) / 16.0
+        } else {
+            ratio
+        };
+        points.push(AxisPoint {
+            at,
+            position: start + (length * GAP as f64) as i64,
+            is_compressed,
+        });
+    }
+    points
+}
+
+/// Continues an axis beyond the present, ever more compressed, so that every message in flight ends inside the window.
+fn with_future(mut points: Vec<AxisPoint>, threshold: Span, gap_width: i64) -> TimeAxis {
+    if let Some(&now) = points.last() {
+        let room = (TimeAxis::WIDTH - now.position)
+            .min(gap_width * 2)
+            .max(TimeAxis::WIDTH - NOW);
+        for (factor, percent) in [(1, 50), (16, 85), (256, 100)] {
+            points.push(AxisPoint {
+                at: now.at + threshold.saturating_mul(factor),
+                position: now.position + room * percent / 100,
+                is_compressed: true,
+            });
+        }
+    }
+    TimeAxis { points }
+}

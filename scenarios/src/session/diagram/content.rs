@@ -1,0 +1,407 @@
+//! The messages and operations of a diagram, and what is left out of a busy one.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use seedbed_sim::{ChunkedVec, DropReason, EventId, Instant, NodeId, RecordKind};
+
+use super::filter::Filter;
+use super::{Source, Story, message_kind};
+use crate::history::{Completion, Operation};
+use crate::view::{
+    ArrowView, Delivery, DiagramQuery, DiagramView, Emphasis, OperationBarView, OperationState,
+};
+
+/// How many of the latest sends, and of the latest operations, are examined.
+const SCANNED_MAX: usize = 4096;
+/// How many sends, and how many operations, are gathered before thinning.
+const GATHERED_MAX: usize = 512;
+/// How many of those before a window are examined, because they may end inside it.
+const LOOKBACK: usize = 128;
+
+/// Which part of the run to gather.
+#[derive(Clone, Copy)]
+pub(super) enum Range {
+    /// The latest items, without gaps.
+    Latest,
+    /// The items since an instant, or an even sample if there are too many.
+    Since(Instant),
+}
+
+/// Fills a view with what passes the filter and has a lane.
+pub(super) struct Content<'a> {
+    source: &'a Source<'a>,
+    query: &'a DiagramQuery,
+    filter: &'a Filter,
+    story: &'a Story,
+    has_lane: Vec<bool>,
+    /// How many messages the area can show legibly.
+    budget: usize,
+}
+
+impl<'a> Content<'a> {
+    pub(super) fn new(
+        source: &'a Source<'a>,
+        query: &'a DiagramQuery,
+        filter: &'a Filter,
+        story: &'a Story,
+        lanes: &[NodeId],
+    ) -> Self {
+        Self {
+            source,
+            query,
+            filter,
+            story,
+            has_lane: source
+                .plan
+                .scenario
+                .node_ids()
+                .map(|id| lanes.contains(&id))
+                .collect(),
+            budget: usize::from(query.columns) * (usize::from(query.rows.min(30)) + 20) / 110,
+        }
+    }
+
+    /// Replaces the messages and operations of a view. Heartbeats are included only if the filter asks for them.
+    pub(super) fn gather(&self, range: Range, view: &mut DiagramView) {
+        let index = self.source.index;
+        let mut sends = self.sends(&index.sends, range, &mut view.is_thinned);
+        if self.filter.kinds.is_some() {
+            sends.extend(self.sends(&index.heartbeats, range, &mut view.is_thinned));
+        }
+        sends.extend(self.story.events.iter().filter(|it| self.shows_send(**it)));
+        sends.sort_unstable();
+        sends.dedup();
+        view.messages = self.arrows(&sends);
+
+        let first = self.source.operations_before(self.first_event(range));
+        let mut operations: BTreeMap<EventId, &Operation> = sample(
+            range,
+            first,
+            self.source.history.operation_count(),
+            &mut view.is_thinned,
+        )
+        .map(|index| self.source.operation(index))
+        .filter(|it| self.shows_operation(it))
+        .take(GATHERED_MAX + LOOKBACK)
+        .map(|it| (it.invoked_by, it))
+        .collect();
+        let origins = self
+            .story
+            .events
+            .iter()
+            .filter(|it| index.origin(**it) == **it);
+        for operation in origins
+            .filter_map(|it| self.source.operation_of(*it))
+            .filter(|it| self.shows_operation(it))
+        {
+            operations.insert(operation.invoked_by, operation);
+        }
+        view.operations = operations.values().map(|it| self.bar(it)).collect();
+    }
+
+    /// Drops everything but the story, unless there is ample room for the rest.
+    pub(super) fn prefer_story(&self, view: &mut DiagramView) {
+        view.messages.retain(|it| it.left_at >= view.from);
+        view.operations.retain(|it| it.to >= view.from);
+        let count = view.messages.len() + view.operations.len();
+        if view.is_thinned || view.messages.len() > self.budget * 2 / 3 {
+            view.messages.retain(|it| it.emphasis == Emphasis::Stressed);
+            view.operations
+                .retain(|it| it.emphasis == Emphasis::Stressed);
+        }
+        view.is_thinned |= view.messages.len() + view.operations.len() < count;
+    }
+
+    /// Cuts a view to its window, thins it out, and labels what remains.
+    pub(super) fn finish(&self, view: &mut DiagramView) {
+        view.messages.retain(|it| it.ends_at >= view.from);
+        view.operations.retain(|it| it.to >= view.from);
+        view.bands.retain(|it| it.to >= view.from);
+        self.thin(view);
+        if !self.filter.needs_operation() {
+            self.add_heartbeats(view);
+        }
+        // More bars than this are too narrow for labels.
+        let has_room = view.operations.len() <= 2 * self.budget;
+        for bar in &mut view.operations {
+            if (has_room || bar.emphasis == Emphasis::Stressed)
+                && let Some(operation) = self.source.operation_of(bar.event)
+            {
+                bar.labels = labels(operation);
+            }
+        }
+    }
+
+    /// Keeps or drops messages of one origin together, so that what remains are whole exchanges. Ties are broken by a hash of the
+    /// origin, so the same exchanges remain from frame to frame.
+    fn thin(&self, view: &mut DiagramView) {
+        if view.messages.len() <= self.budget {
+            return;
+        }
+        let origin = |message: &ArrowView| self.source.index.origin(message.event);
+        let mut sizes: BTreeMap<EventId, usize> = BTreeMap::new();
+        let mut lossy = BTreeSet::new();
+        let mut room = self.budget;
+        for message in &view.messages {
+            if message.emphasis == Emphasis::Stressed {
+                room = room.saturating_sub(1);
+                continue;
+            }
+            *sizes.entry(origin(message)).or_default() += 1;
+            if matches!(message.delivery, Delivery::Lost | Delivery::Rejected) {
+                lossy.insert(origin(message));
+            }
+        }
+        let mut ranked: Vec<EventId> = sizes.keys().copied().collect();
+        ranked.sort_by_cached_key(|origin| {
+            let is_visible = self
+                .source
+                .trace
+                .get(*origin)
+                .is_some_and(|it| it.at >= view.from && self.has_lane[it.node.index()]);
+            (
+                !is_visible,
+                !lossy.contains(origin),
+                origin.0.wrapping_mul(0x9e37_79b9_7f4a_7c15),
+            )
+        });
+        for origin in ranked {
+            let size = sizes.entry(origin).or_default();
+            // Only an exchange that would fill most of the picture is shown in part.
+            if *size > room {
+                *size = if room > self.budget / 2 { room } else { 0 };
+            }
+            room -= *size;
+        }
+        let count = view.messages.len();
+        view.messages.retain(|message| {
+            let allowance = sizes.entry(origin(message)).or_default();
+            message.emphasis == Emphasis::Stressed
+                || std::mem::replace(allowance, allowance.saturating_sub(1)) > 0
+        });
+        view.is_thinned |= view.messages.len() < count;
+    }
+
+    /// Adds heartbeats if all of them fit. On a compressed axis they would be a fence, so there they only fill an empty picture.
+    fn add_heartbeats(&self, view: &mut DiagramView) {
+        let mut is_sampled = false;
+        let mut sends = self.sends(
+            &self.source.index.heartbeats,
+            Range::Since(view.from),
+            &mut is_sampled,
+        );
+        sends.retain(|it| !self.story.events.contains(it));
+        let mut arrows = self.arrows(&sends);
+        arrows.retain(|it| it.ends_at >= view.from);
+        let are_wanted = self.query.span.is_some() || view.messages.is_empty();
+        if is_sampled || !are_wanted || view.messages.len() + arrows.len() > self.budget {
+            view.hides_heartbeats = is_sampled || !arrows.is_empty();
+            return;
+        }
+        for arrow in arrows {
+            let place = view.messages.partition_point(|it| it.event < arrow.event);
+            view.messages.insert(
+                place,
+                ArrowView {
+                    emphasis: Emphasis::Dimmed,
+                    ..arrow
+                },
+            );
+        }
+    }
+
+    fn first_event(&self, range: Range) -> EventId {
+        match range {
+            Range::Latest => EventId::OUTSIDE,
+            Range::Since(from) => self.source.trace.first_at(from),
+        }
+    }
+
+    fn sends(
+        &self,
+        all: &ChunkedVec<EventId>,
+        range: Range,
+        is_sampled: &mut bool,
+    ) -> Vec<EventId> {
+        let first_event = self.first_event(range);
+        sample(
+            range,
+            all.partition_point(|it| *it < first_event),
+            all.len(),
+            is_sampled,
+        )
+        .filter_map(|index| all.get(index).copied())
+        .filter(|it| self.shows_send(*it))
+        .take(GATHERED_MAX + LOOKBACK)
+        .collect()
+    }
+
+    fn shows_send(&self, event: EventId) -> bool {
+        let Self { source, filter, .. } = self;
+        source.trace.get(event).is_some_and(|send| {
+            send.kind == RecordKind::Send
+                && send.node != send.peer
+                && self.has_lane[send.node.index()]
+                && self.has_lane[send.peer.index()]
+                && (filter.allows_node(send.node) || filter.allows_node(send.peer))
+                && (!filter.needs_operation()
+                    || filter.allows(source.trace.kind_of(send).0, source.operation_of(event)))
+        })
+    }
+
+    fn shows_operation(&self, operation: &Operation) -> bool {
+        let client = self.source.client(operation);
+        let replica = operation
+            .completed
+            .as_ref()
+            .and_then(|it| it.replica.as_deref());
+        let took_part = |node: &NodeId| {
+            *node == client || replica == Some(&self.source.plan.names[node.index()])
+        };
+        self.has_lane[client.index()]
+            && self
+                .filter
+                .nodes
+                .as_ref()
+                .is_none_or(|it| it.iter().any(took_part))
+            && self.filter.allows("", Some(operation))
+    }
+
+    fn arrows(&self, sends: &[EventId]) -> Vec<ArrowView> {
+        let source = self.source;
+        let mut arrows = Vec::with_capacity(sends.len());
+        for &event in sends {
+            let Some(send) = source.trace.get(event) else {
+                continue;
+            };
+            let left_at = Instant::from_nanos(send.detail);
+            let arrow = |delivery, ends_at: Instant| ArrowView {
+                event,
+                from: send.node,
+                to: send.peer,
+                kind: message_kind(&source.plan.scenario, source.trace.kind_of(send).0),
+                left_at,
+                ends_at: ends_at.max(left_at),
+                delivery,
+                emphasis: self.emphasis(event),
+            };
+            let count = arrows.len();
+            for end in source
+                .index
+                .direct_effects(event)
+                .filter_map(|it| source.trace.get(it))
+            {
+                match end.kind {
+                    RecordKind::Deliver => arrows.push(arrow(Delivery::Delivered, end.at)),
+                    RecordKind::Drop => arrows.push(arrow(dropped(end.detail), end.at)),
+                    _ => {}
+                }
+            }
+            let copies = &source.in_flight[source.in_flight.partition_point(|it| it.0 < event)..];
+            for &(_, arrives_at) in copies.iter().take_while(|it| it.0 == event) {
+                arrows.push(match arrives_at {
+                    Instant::NEVER => arrow(Delivery::Held, source.now),
+                    _ => arrow(Delivery::InFlight, arrives_at),
+                });
+            }
+            if arrows.len() == count {
+                arrows.push(arrow(Delivery::Queued, source.now));
+            }
+        }
+        arrows
+    }
+
+    fn bar(&self, operation: &Operation) -> OperationBarView {
+        let focus = self.query.focus.as_ref();
+        OperationBarView {
+            event: operation.invoked_by,
+            node: self.source.client(operation),
+            from: operation.invoked_at,
+            to: operation
+                .completed
+                .as_ref()
+                .map_or(self.source.now, |it| it.at),
+            labels: Default::default(),
+            state: match operation.completion() {
+                None => OperationState::Open,
+                Some(Completion::Ok(_)) => OperationState::Ok,
+                Some(Completion::Fail(_)) => OperationState::Fail,
+                Some(Completion::Info(_)) => OperationState::Info,
+            },
+            witness: focus
+                .and_then(|it| it.operations.iter().position(|id| *id == operation.id))
+                .map(|index| index + 1),
+            emphasis: self.emphasis(operation.invoked_by),
+        }
+    }
+
+    fn emphasis(&self, event: EventId) -> Emphasis {
+        if self.story.events.is_empty() {
+            Emphasis::Normal
+        } else if self.story.events.contains(&event) {
+            Emphasis::Stressed
+        } else {
+            Emphasis::Dimmed
+        }
+    }
+}
+
+/// The indexes to examine of a list of `count` items, latest first. `first` is the first item of the range.
+fn sample(
+    range: Range,
+    first: usize,
+    count: usize,
+    is_sampled: &mut bool,
+) -> impl Iterator<Item = usize> + use<> {
+    let (start, stride) = match range {
+        Range::Latest => (count.saturating_sub(SCANNED_MAX), 1),
+        // The stride changes seldom. It is odd so that it does not pick only requests, or only answers.
+        Range::Since(_) => (
+            first.saturating_sub(LOOKBACK),
+            (count - first).div_ceil(GATHERED_MAX).next_power_of_two() | 1,
+        ),
+    };
+    *is_sampled |= stride > 1;
+    (start.next_multiple_of(stride)..count)
+        .step_by(stride)
+        .rev()
+}
+
+fn dropped(detail: u64) -> Delivery {
+    match DropReason::from_detail(detail) {
+        Some(
+            DropReason::ReceiverDown
+            | DropReason::ConnectionReset
+            | DropReason::InboxFull
+            | DropReason::Unhandled,
+        ) => Delivery::Rejected,
+        _ => Delivery::Lost,
+    }
+}
+
+fn labels(operation: &Operation) -> [String; 3] {
+    let function = &operation.function;
+    let (name, key) = (function.name(), shortened(&operation.key, 16));
+    let value = |length| match (operation.completion(), function.argument()) {
+        (Some(Completion::Ok(None)), _) if !function.is_update() => " → ∅".to_owned(),
+        (Some(Completion::Ok(Some(value))), _) if !function.is_update() => {
+            format!(" → {}", shortened(&value.to_string(), length))
+        }
+        (_, Some(argument)) => format!(" = {}", shortened(&argument.to_string(), length)),
+        _ => String::new(),
+    };
+    let full = format!("{name} {key}{}", value(20));
+    let brief = if function.is_update() {
+        format!("{name} {key}")
+    } else {
+        format!("{name}{}", value(8))
+    };
+    [full, brief, name.to_owned()]
+}
+
+fn shortened(text: &str, length: usize) -> String {
+    match text.char_indices().nth(length) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.to_owned(),
+    }
+}

@@ -1,0 +1,115 @@
+//! Filters by node, kind and key.
+//!
+//! Words for the same field are alternatives, and all fields must match. A word matches the name that it spells in full or, if there
+//! is none, all names that contain it. A bare word belongs to the first of node, kind and key that it matches.
+
+use seedbed_sim::NodeId;
+
+use super::Source;
+use crate::history::Operation;
+
+/// How many of the latest operations are searched for names of operations.
+const RECENT_OPERATIONS: usize = 256;
+
+/// A parsed filter. `None` lets everything pass.
+#[derive(Default)]
+pub(super) struct Filter {
+    pub(super) nodes: Option<Vec<NodeId>>,
+    /// Kinds of messages and of operations.
+    pub(super) kinds: Option<Vec<&'static str>>,
+    keys: Vec<KeyPattern>,
+}
+
+enum KeyPattern {
+    Exact(String),
+    Substring(String),
+}
+
+impl Filter {
+    pub(super) fn parse(text: &str, source: &Source<'_>) -> Self {
+        let mut filter = Self::default();
+        for word in text.split_whitespace() {
+            filter.add(word, source);
+        }
+        filter
+    }
+
+    fn add(&mut self, word: &str, source: &Source<'_>) {
+        let names: Vec<&str> = source.plan.names.iter().map(String::as_str).collect();
+        let mut kinds = source
+            .plan
+            .scenario
+            .cluster
+            .protocol
+            .message_kinds()
+            .to_vec();
+        for operation in source.history.operations().rev().take(RECENT_OPERATIONS) {
+            if !kinds.contains(&operation.function.name()) {
+                kinds.push(operation.function.name());
+            }
+        }
+        let is_key = |word| source.history.find_key(word).is_some();
+        let (field, word) = match word.split_once(':') {
+            Some((field @ ("node" | "kind" | "key"), rest)) => (field, rest),
+            _ if names.contains(&word) => ("node", word),
+            _ if kinds.contains(&word) => ("kind", word),
+            _ if is_key(word) => ("key", word),
+            _ if !matches(&names, word).is_empty() => ("node", word),
+            _ if !matches(&kinds, word).is_empty() => ("kind", word),
+            _ => ("key", word),
+        };
+        match field {
+            // The user has not finished typing.
+            _ if word.is_empty() => {}
+            "node" => self
+                .nodes
+                .get_or_insert_default()
+                .extend(matches(&names, word).iter().map(|it| NodeId(*it as u32))),
+            "kind" => self
+                .kinds
+                .get_or_insert_default()
+                .extend(matches(&kinds, word).iter().map(|it| kinds[*it])),
+            _ if is_key(word) => self.keys.push(KeyPattern::Exact(word.to_owned())),
+            _ => self.keys.push(KeyPattern::Substring(word.to_owned())),
+        }
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.nodes.is_none() && !self.needs_operation()
+    }
+
+    /// Whether a message's operation can decide if the message passes.
+    pub(super) fn needs_operation(&self) -> bool {
+        self.kinds.is_some() || !self.keys.is_empty()
+    }
+
+    pub(super) fn allows_node(&self, node: NodeId) -> bool {
+        self.nodes.as_ref().is_none_or(|it| it.contains(&node))
+    }
+
+    /// Whether kind and key match. A message also has the kind and the key of the operation that caused it.
+    pub(super) fn allows(&self, kind: &str, operation: Option<&Operation>) -> bool {
+        let has_kind = |wanted: &&str| {
+            *wanted == kind || operation.is_some_and(|it| it.function.name() == *wanted)
+        };
+        let has_key = |pattern: &KeyPattern| {
+            operation.is_some_and(|it| match pattern {
+                KeyPattern::Exact(key) => *it.key == **key,
+                KeyPattern::Substring(part) => it.key.contains(part),
+            })
+        };
+        self.kinds.as_ref().is_none_or(|it| it.iter().any(has_kind))
+            && (self.keys.is_empty() || self.keys.iter().any(has_key))
+    }
+}
+
+/// The indexes of the names that a word matches, ignoring ASCII case.
+fn matches(names: &[&str], word: &str) -> Vec<usize> {
+    if let Some(exact) = names.iter().position(|it| it.eq_ignore_ascii_case(word)) {
+        return vec![exact];
+    }
+    let word = word.to_ascii_lowercase();
+    (0..names.len())
+        .filter(|it| names[*it].to_ascii_lowercase().contains(&word))
+        .collect()
+}

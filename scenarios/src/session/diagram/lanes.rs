@@ -1,0 +1,111 @@
+//! Which nodes get a lane.
+
+use seedbed_sim::NodeId;
+
+use super::filter::Filter;
+use super::{Source, Story};
+use crate::view::DiagramQuery;
+
+/// How many of the latest sends are searched for the nodes that a filtered node talks to.
+const RECENT_SENDS: usize = 1024;
+/// How many of the latest operations are searched for active clients.
+const RECENT_OPERATIONS: usize = 64;
+
+/// The lanes from the top (clients, replicas, services), and how many nodes pass the filter.
+pub(super) fn choose(
+    source: &Source<'_>,
+    query: &DiagramQuery,
+    filter: &Filter,
+    story: &Story,
+) -> (Vec<NodeId>, usize) {
+    let scenario = &source.plan.scenario;
+    let mut eligible = eligible(source, filter);
+    let count = eligible.iter().filter(|it| **it).count();
+    let capacity = capacity(query.rows, count);
+    let servers = scenario.replicas.len() + scenario.services.len();
+    let client_lanes = capacity.saturating_sub(servers).max(capacity.div_ceil(3));
+
+    let mut ranked = filter.nodes.clone().unwrap_or_default();
+    ranked.extend(&story.nodes);
+    if story.nodes.is_empty() {
+        ranked.extend(active_clients(source, filter).iter().take(client_lanes));
+    }
+    ranked.extend(
+        source
+            .reigns
+            .iter()
+            .filter(|it| it.to.is_none())
+            .map(|it| it.node),
+    );
+    ranked.push(scenario.leader());
+    ranked.extend(scenario.node_ids());
+    ranked.retain(|node| std::mem::take(&mut eligible[node.index()]));
+
+    let shown = &ranked[query.first_lane.min(count - capacity)..][..capacity];
+    let from_top = scenario
+        .node_ids()
+        .skip(servers)
+        .chain(scenario.node_ids().take(servers));
+    (from_top.filter(|it| shown.contains(it)).collect(), count)
+}
+
+/// How many lanes to show. They need a row between them, which a small cluster gives up to be seen whole.
+fn capacity(rows: u16, count: usize) -> usize {
+    // The axis and the key take a row each.
+    let rows = usize::from(rows).saturating_sub(2);
+    let crowded = rows.saturating_sub(1).clamp(1, 5);
+    if count <= rows * 2 / 3 {
+        count
+    } else {
+        count.min(crowded.max(rows / 2))
+    }
+}
+
+/// By node: whether the filter names it, or it has lately exchanged a message with one that the filter names.
+fn eligible(source: &Source<'_>, filter: &Filter) -> Vec<bool> {
+    let named: Vec<bool> = source
+        .plan
+        .scenario
+        .node_ids()
+        .map(|id| filter.allows_node(id))
+        .collect();
+    let mut eligible = named.clone();
+    if filter.nodes.is_some() {
+        for sends in [&source.index.sends, &source.index.heartbeats] {
+            for send in sends
+                .iter()
+                .rev()
+                .take(RECENT_SENDS)
+                .filter_map(|it| source.trace.get(*it))
+            {
+                eligible[send.node.index()] |= named[send.peer.index()];
+                eligible[send.peer.index()] |= named[send.node.index()];
+            }
+        }
+    }
+    eligible
+}
+
+/// Scripted clients by their latest operation, then the clients of active loads in a fixed order, so that lanes do not flicker.
+fn active_clients(source: &Source<'_>, filter: &Filter) -> Vec<NodeId> {
+    let scenario = &source.plan.scenario;
+    let mut clients = Vec::new();
+    let mut active_loads = vec![false; scenario.loads.len()];
+    let recent = source.history.operations().rev().take(RECENT_OPERATIONS);
+    for operation in recent {
+        let client = source.client(operation);
+        let is_wanted = filter.needs_operation() && filter.allows("", Some(operation));
+        match scenario.client(client).and_then(|it| it.load) {
+            Some(load) if !is_wanted => active_loads[load] = true,
+            _ if !clients.contains(&client) => clients.push(client),
+            _ => {}
+        }
+    }
+    let is_active = |id: &NodeId| {
+        scenario.client(*id).is_some_and(|it| {
+            source.history.is_empty() || it.load.is_some_and(|load| active_loads[load])
+        })
+    };
+    clients.extend(scenario.node_ids().filter(is_active));
+    clients
+}

@@ -1,0 +1,253 @@
+//! The live space-time diagram: what to show of a run in a small area.
+//!
+//! [`draw`](crate::draw) reads a whole trace to make one picture. This view is made for every frame, so it reads only a bounded
+//! number of events, which it finds through the [causal index](super::causality).
+//!
+//! 1. The *story* is what must be seen: the witness in focus, or the causes and effects of the selected event.
+//! 2. [`lanes`] chooses the nodes that fit and pass the [`filter`], those of the story first.
+//! 3. [`content`] gathers their messages, operations and [`bands`], and thins out a busy window.
+//! 4. [`axis`] maps time to positions. An operation takes milliseconds and the next may come seconds later, so idle time is
+//!    compressed unless the query gives a span.
+
+mod axis;
+mod bands;
+mod content;
+mod filter;
+mod lanes;
+
+use std::collections::BTreeSet;
+
+use seedbed_sim::{EventId, Instant, NodeId, RecordKind, Span, Trace};
+
+use self::content::{Content, Range};
+use self::filter::Filter;
+use super::causality::{CausalIndex, causes};
+use super::core::Core;
+use super::faults::FaultEntry;
+use super::logs;
+use super::plan::Plan;
+use super::protocol::Hosted;
+use crate::file::model::Scenario;
+use crate::history::{History, Operation, OperationId};
+use crate::view::{DiagramQuery, DiagramView, MessageKind, ReignView};
+
+/// The messages of at most this many operations of a witness are stressed, the latest.
+const TRACED_OPERATIONS_MAX: usize = 8;
+
+/// What the diagram needs from a run, whatever its protocol.
+struct Source<'a> {
+    plan: &'a Plan,
+    now: Instant,
+    trace: &'a Trace,
+    index: &'a CausalIndex,
+    history: &'a History,
+    faults: &'a [FaultEntry],
+    reigns: Vec<ReignView>,
+    /// The send and the arrival time of each message in flight.
+    in_flight: Vec<(EventId, Instant)>,
+}
+
+/// The events to stress.
+#[derive(Default)]
+struct Story {
+    /// Its sends and invocations.
+    events: BTreeSet<EventId>,
+    /// The nodes involved, the most important first. May contain duplicates.
+    nodes: Vec<NodeId>,
+    from: Option<Instant>,
+}
+
+pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>, query: &DiagramQuery) -> DiagramView {
+    let source = Source {
+        plan,
+        now: core.world.now(),
+        trace: core.world.trace(),
+        index: &core.causal_index,
+        history: &core.lifecycle.history,
+        faults: &core.lifecycle.faults,
+        reigns: logs::reigns(plan, core),
+        in_flight: core.world.arrivals().collect(),
+    };
+    build(source, query)
+}
+
+fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
+    source.in_flight.sort_unstable();
+    let source = &source;
+    let filter = Filter::parse(&query.filter, source);
+    let witness = source.witness(query);
+    let selection = query.selected.and_then(|event| source.selection(event));
+    let story = selection.as_ref().unwrap_or(&witness);
+    let (lanes, lane_count) = lanes::choose(source, query, &filter, story);
+    let content = Content::new(source, query, &filter, story, &lanes);
+    let selected = query.selected.and_then(|event| source.trace.get(event));
+    let mut view = DiagramView {
+        to: source.now,
+        bands: bands::all(source, &lanes),
+        lanes,
+        lane_count,
+        selected: selected.map(|it| (it.node, it.at)),
+        ..DiagramView::default()
+    };
+    if let Some(span) = query.span {
+        view.axis = axis::linear(source.now, span);
+        view.from = view.axis.instant(0);
+        content.gather(Range::Since(view.from), &mut view);
+    } else if let Some(from) = witness.from {
+        fit(
+            &content,
+            story.from.map_or(from, |it| it.min(from)),
+            source,
+            &mut view,
+        );
+    } else {
+        content.gather(Range::Latest, &mut view);
+        view.axis = axis::scrolling(&view, source.hop(), query.columns);
+        view.from = view.axis.instant(0).min(source.now);
+        if let Some(from) = story.from.filter(|from| *from < view.from) {
+            fit(&content, from, source, &mut view);
+        }
+    }
+    content.finish(&mut view);
+    if view.messages.is_empty() && view.operations.is_empty() {
+        view.notice = if !filter.is_empty() {
+            Some(format!("Nothing here matches \"{}\"", query.filter.trim()))
+        } else if source.index.sends.is_empty() {
+            Some("No messages yet".to_owned())
+        } else {
+            Some("No messages between these nodes in this window".to_owned())
+        };
+    }
+    view
+}
+
+/// Fits the window to a story that begins at `from`.
+fn fit(content: &Content<'_>, from: Instant, source: &Source<'_>, view: &mut DiagramView) {
+    view.from = from;
+    content.gather(Range::Since(from), view);
+    content.prefer_story(view);
+    view.axis = axis::fitted(view, source.hop());
+}
+
+pub(super) fn message_kind(scenario: &Scenario, name: &'static str) -> MessageKind {
+    let kinds = scenario.cluster.protocol.message_kinds();
+    let number = kinds
+        .iter()
+        .position(|it| *it == name)
+        .unwrap_or(name.len());
+    MessageKind {
+        number: number as u8,
+        name,
+    }
+}
+
+impl Source<'_> {
+    /// The operations in focus that have begun, the paths to their answers, and the other messages that they caused.
+    fn witness(&self, query: &DiagramQuery) -> Story {
+        let ids = query.focus.iter().flat_map(|it| &it.operations);
+        let operations: Vec<&Operation> = ids
+            .filter(|id| id.index() < self.history.operation_count())
+            .map(|id| self.history.operation(*id))
+            .collect();
+        let mut story = Story::default();
+        let traced = operations.iter().rev().take(TRACED_OPERATIONS_MAX);
+        for operation in traced.clone() {
+            self.add(&mut story, operation.invoked_by);
+            let path = operation
+                .completed
+                .iter()
+                .flat_map(|it| causes(self.trace, it.by));
+            for event in path.filter(|it| *it > operation.invoked_by) {
+                if self
+                    .trace
+                    .get(event)
+                    .is_some_and(|it| it.kind == RecordKind::Send)
+                {
+                    self.add(&mut story, event);
+                }
+            }
+        }
+        for operation in &operations {
+            self.add(&mut story, operation.invoked_by);
+        }
+        for operation in traced {
+            for event in self.index.effects(self.trace, operation.invoked_by) {
+                if self.index.origin(event) == operation.invoked_by {
+                    self.add(&mut story, event);
+                }
+            }
+        }
+        story
+    }
+
+    fn selection(&self, event: EventId) -> Option<Story> {
+        let record = self.trace.get(event)?;
+        let mut story = Story {
+            events: BTreeSet::from([event]),
+            nodes: vec![record.node],
+            from: Some(record.at),
+        };
+        for events in [
+            vec![event],
+            causes(self.trace, event),
+            self.index.effects(self.trace, event),
+        ] {
+            for event in events {
+                self.add(&mut story, event);
+            }
+        }
+        Some(story)
+    }
+
+    fn add(&self, story: &mut Story, event: EventId) {
+        if let Some(record) = self.trace.get(event)
+            && matches!(record.kind, RecordKind::Send | RecordKind::Invoke)
+        {
+            story.events.insert(event);
+            story.nodes.extend([record.node, record.peer]);
+            story.from = Some(story.from.map_or(record.at, |from| from.min(record.at)));
+        }
+    }
+
+    /// The scale of the axis: about the time that a request takes to reach the nearest replica. It is constant in a run.
+    fn hop(&self) -> Span {
+        const HANDLING: Span = Span::from_micros(300);
+        let scenario = &self.plan.scenario;
+        let client = scenario.client_id(0);
+        let replicas = scenario.node_ids().take(scenario.replicas.len());
+        let delays = replicas.map(|replica| scenario.network.between(client, replica).delay.mean());
+        delays.min().unwrap_or_default() + HANDLING
+    }
+
+    /// How many operations were invoked before an event.
+    fn operations_before(&self, event: EventId) -> usize {
+        let (mut low, mut high) = (0, self.history.operation_count());
+        while low < high {
+            let middle = low.midpoint(high);
+            if self.operation(middle).invoked_by < event {
+                low = middle + 1;
+            } else {
+                high = middle;
+            }
+        }
+        low
+    }
+
+    /// The operation that an event goes back to.
+    fn operation_of(&self, event: EventId) -> Option<&Operation> {
+        let origin = self.index.origin(event);
+        self.trace
+            .get(origin)
+            .filter(|it| it.kind == RecordKind::Invoke)?;
+        let index = self.operations_before(origin);
+        (index < self.history.operation_count()).then(|| self.operation(index))
+    }
+
+    fn operation(&self, index: usize) -> &Operation {
+        self.history.operation(OperationId(index as u32))
+    }
+
+    fn client(&self, operation: &Operation) -> NodeId {
+        self.plan.scenario.client_id(operation.session.0 as usize)
+    }
+}

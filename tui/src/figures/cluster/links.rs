@@ -1,0 +1,341 @@
+//! Links between cards, their labels, and the messages that travel along them.
+
+use seedbed_scenarios::view::{ClusterView, Flow, LinkView, MessageKind, MessageView, View};
+use seedbed_sim::{Instant, NodeId};
+
+use super::layout::{Detail, Layout};
+use crate::figures::Hit;
+use crate::figures::canvas::{Canvas, Dot, Pen, point, width};
+use crate::figures::symbols::{Key, kind_tint};
+use crate::text;
+use crate::theme::Tint;
+
+/// Up to this many links of a sort are all labelled, or all drawn. Beyond it, only those of the selected node are.
+const FEW_LINKS: usize = 6;
+/// Up to this many messages carry their letters.
+const FEW_MESSAGES: usize = 16;
+/// Among more cards than this, links are straight and pass behind cards.
+const DETOUR_CARDS_MAX: usize = 16;
+
+/// A quadratic Bézier curve between the centres of two cards, of which the part between their edges is used.
+#[derive(Clone, Copy)]
+struct Route {
+    from: Dot,
+    control: Dot,
+    to: Dot,
+    start: f32,
+    end: f32,
+}
+
+impl Route {
+    /// The straightest route that avoids other cards. It is the same in both directions.
+    fn new(
+        canvas: &Canvas<'_>,
+        layout: &Layout<'_>,
+        sender: NodeId,
+        receiver: NodeId,
+    ) -> Option<Self> {
+        if sender > receiver {
+            return Self::new(canvas, layout, receiver, sender).map(|it| Self {
+                start: it.end,
+                end: it.start,
+                ..it
+            });
+        }
+        let (first, last) = (
+            layout.card(sender)?.region,
+            layout.card(receiver).filter(|_| sender != receiver)?.region,
+        );
+        let (from, to) = (first.centre(), last.centre());
+        let (middle, length) = (from.towards(to, 0.5), from.steps_to(to) as f32);
+        let bent = |by: f32| {
+            let control = Dot {
+                x: middle.x + (from.y - to.y) * by / length,
+                y: middle.y + (to.x - from.x) * by / length,
+            };
+            Self {
+                from,
+                control,
+                to,
+                start: 0.0,
+                end: 1.0,
+            }
+        };
+        let collisions = |route: &Self| {
+            let cells = (1..16_u8).map(|step| route.at(f32::from(step) / 16.0).cell());
+            cells
+                .filter(|at| !first.contains(*at) && !last.contains(*at))
+                .map(|at| {
+                    let is_outside = !(0..canvas.width).contains(&at.x)
+                        || !(0..canvas.height - 1).contains(&at.y);
+                    if is_outside {
+                        16
+                    } else {
+                        layout
+                            .cards
+                            .iter()
+                            .flatten()
+                            .filter(|it| it.region.contains(at))
+                            .count()
+                    }
+                })
+                .sum::<usize>()
+        };
+        let mut route = bent(0.0);
+        if layout.cards.len() <= DETOUR_CARDS_MAX && collisions(&route) > 0 {
+            route = [0.0, 12.0, -12.0, 22.0, -22.0, 34.0, -34.0, 50.0, -50.0]
+                .map(bent)
+                .into_iter()
+                .min_by_key(collisions)?;
+        }
+        let mut shares = (0..=length as usize).map(|step| step as f32 / length);
+        let start = shares.find(|it| !first.contains(route.at(*it).cell()))?;
+        let end = shares
+            .rfind(|it| !last.contains(route.at(*it).cell()))
+            .unwrap_or(start);
+        Some(Self {
+            start,
+            end,
+            ..route
+        })
+    }
+
+    fn at(self, share: f32) -> Dot {
+        let share = self.start + (self.end - self.start) * share;
+        self.from
+            .towards(self.control, share)
+            .towards(self.control.towards(self.to, share), share)
+    }
+
+    fn draw(self, canvas: &mut Canvas<'_>, pen: Pen) {
+        let steps = self.at(0.0).steps_to(self.at(0.5)) + self.at(0.5).steps_to(self.at(1.0));
+        for step in (0..=steps).step_by(pen.spacing) {
+            let dot = self.at(step as f32 / steps as f32);
+            if dot.cell().y < canvas.height - 1 {
+                canvas.dot(dot, pen);
+            }
+        }
+    }
+}
+
+/// The one of `glyphs` (right, left, down, up) that points from one dot to another.
+fn pointing(from: Dot, to: Dot, glyphs: [&str; 4]) -> &str {
+    let (x, y) = (to.x - from.x, to.y - from.y);
+    if x.abs() > 2.0 * y.abs() {
+        glyphs[usize::from(x < 0.0)]
+    } else {
+        glyphs[2 + usize::from(y < 0.0)]
+    }
+}
+
+pub(super) fn kind_of(cluster: &ClusterView, message: &MessageView) -> Option<MessageKind> {
+    cluster
+        .kinds
+        .iter()
+        .copied()
+        .find(|it| it.name == message.kind)
+}
+
+pub(super) fn draw(
+    canvas: &mut Canvas<'_>,
+    view: &View,
+    cluster: &ClusterView,
+    layout: &Layout<'_>,
+    key: &Key,
+    selected: NodeId,
+) {
+    let is_selected = |link: &LinkView| link.from == selected || link.to == selected;
+    let are_few = |is_counted: &dyn Fn(&LinkView) -> bool| {
+        cluster.links.iter().filter(|it| is_counted(it)).count() <= FEW_LINKS
+    };
+    let (few_faulty, few_selected) = (are_few(&|it| it.is_faulty), are_few(&is_selected));
+    let is_named = |node| {
+        layout
+            .card(node)
+            .is_some_and(|it| it.detail <= Detail::Name)
+    };
+    let few_others = are_few(&|it| it.flow == Flow::None);
+    let is_shown = |link: &&LinkView| {
+        if layout.is_grid {
+            (link.is_faulty && few_faulty) || (is_selected(link) && few_selected)
+        } else {
+            link.flow != Flow::None
+                || link.is_faulty
+                || link.from == selected
+                || (few_others && is_named(link.from))
+        }
+    };
+    let routed = |link: &'_ LinkView| Route::new(canvas, layout, link.from, link.to);
+    let links: Vec<_> = cluster
+        .links
+        .iter()
+        .filter(is_shown)
+        .filter_map(|it| Some((it, routed(it)?)))
+        .collect();
+    for (link, route) in &links {
+        let spacing = if link.flow == Flow::None || (link.is_cut && link.is_cut_back) {
+            3
+        } else {
+            1
+        };
+        route.draw(
+            canvas,
+            Pen {
+                tint: tint(link),
+                spacing,
+                hit: Hit::Link(link.from, link.to),
+            },
+        );
+    }
+    for (link, route) in links.iter().filter(|it| it.0.flow == Flow::OneWay) {
+        let end = route.at(1.0);
+        if canvas.is_free(end.cell()) {
+            canvas.glyph(
+                end.cell(),
+                pointing(route.at(0.7), end, ["▸", "◂", "▾", "▴"]),
+                tint(link),
+            );
+        }
+    }
+    let few_replicating = are_few(&|it| it.flow != Flow::None);
+    for (link, route) in links.iter().filter(|it| it.0.is_faulty) {
+        label(canvas, link, *route);
+    }
+    for (link, route) in links.iter().filter(|it| !it.0.is_faulty) {
+        if link.loss_per_million > 0
+            || (link.flow != Flow::None && few_replicating)
+            || (is_selected(link) && few_selected)
+        {
+            label(canvas, link, *route);
+        }
+    }
+    draw_messages(canvas, view, cluster, layout, key);
+}
+
+fn tint(link: &LinkView) -> Tint {
+    if link.is_cut || link.is_cut_back {
+        Tint::Bad
+    } else if link.is_faulty || link.loss_per_million > 0 {
+        Tint::Doubtful
+    } else {
+        Tint::Dim
+    }
+}
+
+/// Marks a cut on its link. Delay and loss go beside the link, out of the way of messages.
+fn label(canvas: &mut Canvas<'_>, link: &LinkView, route: Route) {
+    let arrow = |from, to| pointing(route.at(from), route.at(to), ["→", "←", "↓", "↑"]);
+    let delay = text::short(link.delay);
+    let loss = format!("{}%", f64::from(link.loss_per_million) / 10_000.0);
+    let labels = match (link.is_cut, link.is_cut_back) {
+        (true, true) => vec!["✗ cut".to_owned()],
+        (true, false) => vec![format!("✗ cut {}", arrow(0.0, 1.0))],
+        (false, true) => vec![format!("✗ cut {}", arrow(1.0, 0.0))],
+        _ if link.loss_per_million > 0 => vec![
+            format!("{delay}, {loss} loss"),
+            format!("{loss} loss"),
+            loss,
+        ],
+        _ if link.is_faulty => vec![format!("! {delay}"), "!".to_owned()],
+        _ => vec![delay],
+    };
+    let is_cut = link.is_cut || link.is_cut_back;
+    let anchors = [0.5, 0.35, 0.65, 0.2, 0.8].map(|share| route.at(share).cell());
+    for label in labels {
+        let columns = width(&label);
+        let beside = [
+            (-columns / 2, -1),
+            (2, 0),
+            (-columns - 1, 0),
+            (-columns / 2, 1),
+            (3, 0),
+            (-columns - 2, 0),
+        ];
+        let mut places = Vec::new();
+        for at in anchors {
+            if is_cut {
+                places.push(point(at.x - columns / 2, at.y));
+            } else {
+                places.extend(beside.map(|(x, y)| at.offset(x, y)));
+            }
+        }
+        places.retain(|it| it.y < canvas.height - 1);
+        if let Some(at) = canvas.find_room(&places, columns, if link.is_faulty { 8 } else { 0 }) {
+            canvas.text(at, &label, tint(link));
+            canvas.hit(at, columns, Hit::Link(link.from, link.to));
+            return;
+        }
+    }
+    if is_cut && let Some(at) = anchors.into_iter().find(|it| canvas.is_free(*it)) {
+        canvas.glyph(at, "✗", Tint::Bad);
+    }
+}
+
+fn draw_messages(
+    canvas: &mut Canvas<'_>,
+    view: &View,
+    cluster: &ClusterView,
+    layout: &Layout<'_>,
+    key: &Key,
+) {
+    let are_few = view.in_flight.len() <= FEW_MESSAGES && !layout.is_grid;
+    for (index, message) in view.in_flight.iter().enumerate() {
+        let Some(route) = Route::new(canvas, layout, message.from, message.to) else {
+            continue;
+        };
+        let kind = kind_of(cluster, message);
+        let tint = kind.map_or(Tint::Plain, kind_tint);
+        let (glyph, share) = if message.arrives_at == Instant::NEVER {
+            ("∥", 0.15)
+        } else {
+            let whole = message.arrives_at.since(message.left_at).as_nanos().max(1);
+            (
+                "•",
+                (view.now.since(message.left_at).as_nanos() as f32 / whole as f32).min(1.0),
+            )
+        };
+        let at = route.at(share).cell();
+        if are_few {
+            let joins = |it: &LinkView| {
+                [(it.from, it.to), (it.to, it.from)].contains(&(message.from, message.to))
+            };
+            if !cluster.links.iter().any(joins) {
+                route.draw(
+                    canvas,
+                    Pen {
+                        tint: Tint::Dim,
+                        spacing: 3,
+                        hit: Hit::Link(message.from, message.to),
+                    },
+                );
+            }
+            // A short trail shows the direction.
+            let behind = (share - 6.0 / route.at(0.0).steps_to(route.at(1.0)) as f32).max(0.0);
+            canvas.line(
+                route.at(behind),
+                route.at(share),
+                Pen {
+                    tint,
+                    spacing: 1,
+                    hit: Hit::Message(index),
+                },
+            );
+        }
+        let places = [at, at.offset(1, 0), at.offset(-1, 0)];
+        let Some(&at) = places[..if are_few { 3 } else { 1 }]
+            .iter()
+            .find(|it| canvas.is_free(**it))
+        else {
+            continue;
+        };
+        canvas.glyph(at, glyph, tint);
+        let code = kind.filter(|_| are_few).map_or("", |it| key.code(it));
+        let has_room = (1..=width(code)).all(|x| canvas.is_free(at.offset(x, 0)));
+        let columns = if has_room {
+            canvas.text(at.offset(1, 0), code, tint)
+        } else {
+            0
+        };
+        canvas.hit(at, 1 + columns, Hit::Message(index));
+    }
+}

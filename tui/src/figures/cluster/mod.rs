@@ -1,0 +1,282 @@
+//! The picture of the cluster: nodes in their sites, the links between them, and messages on their way.
+//!
+//! [`layout`] gives each node a card, as detailed as the area allows. It uses nothing that changes during a run, so cards never move.
+//! [`links`] joins the cards. The last row explains the letters of messages, and describes the selected node if its card cannot.
+
+mod layout;
+mod links;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use seedbed_scenarios::view::{ClusterView, MemberView, NodeState, NodeView, View};
+use seedbed_sim::{NodeId, Span};
+
+use self::layout::{Card, Detail, Layout, Region};
+use super::Hit;
+use super::canvas::{Canvas, Point, point, width};
+use super::symbols::{Key, node_glyph, node_name, node_word};
+use crate::text;
+use crate::theme::{Theme, Tint};
+
+/// The symbols of the picture and their meanings.
+pub const LEGEND: &[(&str, &str)] = &[
+    ("★ ● ◇ ■", "leader or head, other replica, client, service"),
+    ("× ○ ◌", "down, paused, starting"),
+    (
+        "⊘",
+        "in a large cluster, a node whose link to its source is cut",
+    ),
+    ("e2", "the latest epoch that the node knows"),
+    ("@17", "log entries applied"),
+    ("↓3", "entries behind the leader"),
+    ("q4", "messages waiting in the inbox"),
+    ("◷+5 ms", "the error of the node's clock"),
+    (
+        "⠒⠒▸",
+        "a link that replicates writes, with its mean delay and its loss",
+    ),
+    ("⠂⠂⠂", "another link in use"),
+    (
+        "✗ cut",
+        "a link that is cut; an arrow shows a single direction",
+    ),
+    (
+        "•a",
+        "a message on its way; the last row explains its letters",
+    ),
+    ("∥a", "a message held by a cut"),
+];
+
+/// Draws the cluster inside `area`, and returns what can be clicked.
+pub fn draw(
+    theme: Theme,
+    view: &View,
+    cluster: &ClusterView,
+    selected: NodeId,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Vec<(Rect, Hit)> {
+    let mut canvas = Canvas::new(theme, area, buffer);
+    if canvas.width < 4 || canvas.height < 2 || cluster.members.len() != view.nodes.len() {
+        return Vec::new();
+    }
+    let layout = Layout::new(
+        view,
+        cluster,
+        Region {
+            x: 0,
+            y: 0,
+            width: canvas.width,
+            height: canvas.height - 1,
+        },
+    );
+    for (site, region) in &layout.sites {
+        draw_frame(
+            &mut canvas,
+            *region,
+            ["┌", "┐", "└", "┘", "╌", "╎"],
+            Tint::Dim,
+            Canvas::rule,
+        );
+        let label = text::fit(site, (region.width - 4).max(0) as usize);
+        canvas.text(
+            point(region.x + 1, region.y),
+            &format!(" {label} "),
+            Tint::Strong,
+        );
+    }
+    for (node, card) in view.nodes.iter().zip(&layout.cards) {
+        if let Some(card) = card {
+            draw_card(&mut canvas, cluster, node, *card, selected);
+        }
+    }
+    let key = Key::new(
+        &mut view
+            .in_flight
+            .iter()
+            .filter_map(|it| links::kind_of(cluster, it)),
+    );
+    links::draw(&mut canvas, view, cluster, &layout, &key, selected);
+
+    let mut at = point(0, canvas.height - 1);
+    let end = canvas.width;
+    let hidden = layout.cards.iter().filter(|it| it.is_none()).count();
+    if hidden > 0 {
+        at.x += canvas.text(at, &format!("+{hidden} more"), Tint::Doubtful) + 2;
+    }
+    if let Some(node) = view.nodes.get(selected.index())
+        && layout
+            .card(selected)
+            .is_none_or(|it| it.detail > Detail::Lines)
+    {
+        let mut pieces = vec![(node.name.clone(), Tint::Accent)];
+        pieces.extend(status(node, &cluster.members[selected.index()]));
+        pieces.extend(warnings(node));
+        at.x += draw_pieces(&mut canvas, at, &pieces, end - at.x) + 2;
+    }
+    if !layout.is_grid {
+        key.draw(&mut canvas, at, end);
+    }
+    canvas.into_hits()
+}
+
+fn draw_card(
+    canvas: &mut Canvas<'_>,
+    cluster: &ClusterView,
+    node: &NodeView,
+    card: Card,
+    selected: NodeId,
+) {
+    let Card { region, detail } = card;
+    let (mut glyph, mut tint) = node_glyph(node);
+    if detail >= Detail::Name
+        && node.state == NodeState::Up
+        && glyph == "●"
+        && cluster.links.iter().any(|it| it.to == node.id && it.is_cut)
+    {
+        (glyph, tint) = ("⊘", Tint::Bad);
+    }
+    for y in region.y..region.y + region.height {
+        for x in region.x..region.x + region.width {
+            canvas.glyph(point(x, y), " ", Tint::Plain);
+        }
+        canvas.hit(point(region.x, y), region.width, Hit::Node(node.id));
+    }
+    let is_selected = node.id == selected;
+    let (mut at, mut room) = (point(region.x, region.y), region.width);
+    if detail == Detail::Glyph {
+        canvas.glyph(at, glyph, if is_selected { Tint::Selected } else { tint });
+        return;
+    }
+    if detail == Detail::Framed {
+        let frame = match node.state {
+            NodeState::Up if is_selected => Tint::Accent,
+            NodeState::Up => Tint::Dim,
+            _ => tint,
+        };
+        draw_frame(
+            canvas,
+            region,
+            ["╭", "╮", "╰", "╯", "─", "│"],
+            frame,
+            Canvas::glyph,
+        );
+        (at, room) = (at.offset(1, 0), room - 2);
+    }
+    let title = [
+        (glyph.to_owned(), tint),
+        (
+            node_name(node, room - 2),
+            if is_selected {
+                Tint::Accent
+            } else {
+                Tint::Plain
+            },
+        ),
+    ];
+    let (mut status, mut warnings) = (
+        status(node, &cluster.members[node.id.index()]),
+        warnings(node),
+    );
+    if detail == Detail::Lines {
+        status.append(&mut warnings);
+    }
+    // The glyph also gives the role, so the word goes first when room is short.
+    if pieces_width(&status) > room && node.state == NodeState::Up {
+        status.remove(0);
+    }
+    for (row, pieces) in (0..region.height).zip([&title[..], &status, &warnings]) {
+        let indent = if detail > Detail::Lines {
+            0
+        } else {
+            (room - pieces_width(pieces)).max(0) / 2
+        };
+        draw_pieces(canvas, at.offset(indent, row), pieces, room);
+    }
+}
+
+/// Role, epoch and position.
+fn status(node: &NodeView, member: &MemberView) -> Vec<(String, Tint)> {
+    let (word, tint) = node_word(node);
+    let mut pieces = vec![(word.to_owned(), tint)];
+    pieces.extend(member.epoch.map(|it| (format!("e{it}"), Tint::Plain)));
+    let keys = || {
+        node.keys
+            .map(|it| format!("{it} key{}", if it == 1 { "" } else { "s" }))
+    };
+    pieces.extend(
+        member
+            .position
+            .map(|it| format!("@{it}"))
+            .or_else(keys)
+            .map(|it| (it, Tint::Plain)),
+    );
+    pieces
+}
+
+/// Lag, queue and clock error, unless they are zero.
+fn warnings(node: &NodeView) -> Vec<(String, Tint)> {
+    let error = Span::from_nanos(node.clock_error_nanos.unsigned_abs());
+    let sign = if node.clock_error_nanos < 0 { '-' } else { '+' };
+    let warnings = [
+        node.lag_entries
+            .filter(|it| *it > 0)
+            .map(|it| format!("↓{it}")),
+        (node.queued > 0).then(|| format!("q{}", node.queued)),
+        (error > Span::ZERO).then(|| format!("◷{sign}{}", text::short(error))),
+    ];
+    warnings
+        .into_iter()
+        .flatten()
+        .map(|it| (it, Tint::Doubtful))
+        .collect()
+}
+
+fn pieces_width(pieces: &[(String, Tint)]) -> i32 {
+    pieces.iter().map(|it| width(&it.0) + 1).sum::<i32>() - 1
+}
+
+/// Writes pieces with a space between them in at most `room` columns, and returns their width.
+fn draw_pieces(canvas: &mut Canvas<'_>, at: Point, pieces: &[(String, Tint)], room: i32) -> i32 {
+    let mut used = 0;
+    for (piece, tint) in pieces {
+        let piece = format!("{}{piece}", if used > 0 { " " } else { "" });
+        used += canvas.text(
+            at.offset(used, 0),
+            &text::fit(&piece, (room - used).max(0) as usize),
+            *tint,
+        );
+    }
+    used
+}
+
+/// `glyphs` are the four corners in reading order, then the horizontal and the vertical edge.
+fn draw_frame<'a>(
+    canvas: &mut Canvas<'a>,
+    region: Region,
+    glyphs: [&str; 6],
+    tint: Tint,
+    put: fn(&mut Canvas<'a>, Point, &str, Tint),
+) {
+    let (left, top) = (region.x, region.y);
+    let (right, bottom) = (left + region.width - 1, top + region.height - 1);
+    for x in left..right {
+        put(canvas, point(x, top), glyphs[4], tint);
+        put(canvas, point(x, bottom), glyphs[4], tint);
+    }
+    for y in top..bottom {
+        put(canvas, point(left, y), glyphs[5], tint);
+        put(canvas, point(right, y), glyphs[5], tint);
+    }
+    for (corner, glyph) in [
+        point(left, top),
+        point(right, top),
+        point(left, bottom),
+        point(right, bottom),
+    ]
+    .into_iter()
+    .zip(glyphs)
+    {
+        put(canvas, corner, glyph, tint);
+    }
+}

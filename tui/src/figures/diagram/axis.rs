@@ -1,0 +1,96 @@
+//! The time axis and the line that marks the present.
+
+use seedbed_scenarios::view::TimeAxis;
+use seedbed_sim::Instant;
+
+use super::Plot;
+use crate::figures::Hit;
+use crate::figures::canvas::{Canvas, point, width};
+use crate::theme::Tint;
+
+/// The least distance between the ticks of a linear stretch.
+const TICK_COLUMNS: f32 = 12.0;
+
+pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
+    let (diagram, row) = (plot.diagram, plot.axis_row);
+    for x in plot.left..=plot.right {
+        let position =
+            i64::from(x - plot.left) * TimeAxis::WIDTH / i64::from(plot.right - plot.left);
+        canvas.rule(point(x, row), "─", Tint::Dim);
+        canvas.hit(point(x, row), 1, Hit::Time(diagram.axis.instant(position)));
+    }
+    let now = plot.column(diagram.to);
+    for y in 0..row {
+        canvas.rule(point(now, y), "│", Tint::Dim);
+    }
+    canvas.text(point(now, row), "┴ now ", Tint::Accent);
+
+    // The linear stretches, which lie between the compressed ones.
+    let mut stretches: Vec<(Instant, Instant)> = Vec::new();
+    for pair in diagram.axis.points.windows(2) {
+        let (from, to) = (pair[0].at.max(diagram.from), pair[1].at.min(diagram.to));
+        match stretches.last_mut() {
+            _ if from >= to => {}
+            _ if pair[1].is_compressed => {
+                let x = (plot.column(to) - 2).max(plot.column(from));
+                if x < now {
+                    canvas.glyph(point(x, row), "≈", Tint::Plain);
+                }
+                stretches.push((to, to));
+            }
+            Some(last) => last.1 = to,
+            None => stretches.push((from, to)),
+        }
+    }
+    for (from, to) in stretches {
+        draw_ticks(canvas, plot, from, to);
+    }
+}
+
+/// Labels the start of a linear stretch, unless the edge cuts it off, and round times within it.
+fn draw_ticks(canvas: &mut Canvas<'_>, plot: &Plot<'_>, from: Instant, to: Instant) {
+    let columns = (plot.dot(to, 0).x - plot.dot(from, 0).x) / 2.0;
+    let least = (to.since(from).as_nanos() as f32 * TICK_COLUMNS / columns.max(0.01)) as u64;
+    let power = 10_u64.pow(least.max(1_000).ilog10().min(17));
+    let step = [1, 2, 5]
+        .map(|it| it * power)
+        .into_iter()
+        .find(|it| *it >= least)
+        .unwrap_or(10 * power);
+    let mut tick = |nanos: u64, precision: u64| {
+        let label = format!("┴{}", time(nanos / precision * precision));
+        let at = point(plot.column(Instant::from_nanos(nanos)), plot.axis_row);
+        if canvas.find_room(&[at], width(&label), 0).is_some() {
+            canvas.text(at, &label, Tint::Dim);
+        }
+    };
+    if plot.column(from) > plot.left {
+        tick(
+            from.as_nanos(),
+            if from == to {
+                1_000_000
+            } else {
+                power.min(1_000_000)
+            },
+        );
+    }
+    if from < to {
+        for multiple in (from.as_nanos().div_ceil(step)..=to.as_nanos() / step).take(64) {
+            tick(multiple * step, 1);
+        }
+    }
+}
+
+/// A time with as many decimals as it needs.
+fn time(nanos: u64) -> String {
+    let (unit, digits, name) = if nanos < 1_000_000_000 {
+        (1_000_000, 6, "ms")
+    } else {
+        (1_000_000_000, 9, "s")
+    };
+    let number = format!("{}.{:0digits$}", nanos / unit, nanos % unit);
+    format!(
+        "{} {name}",
+        number.trim_end_matches('0').trim_end_matches('.')
+    )
+}

@@ -1,0 +1,232 @@
+//! What is drawn on and beside the lanes: names, roles, bands and operations.
+
+use seedbed_scenarios::view::{BandKind, BandView, Emphasis, OperationBarView};
+use seedbed_sim::NodeId;
+
+use super::Plot;
+use crate::figures::Hit;
+use crate::figures::canvas::{Canvas, Point, point, width};
+use crate::figures::symbols::{node_glyph, node_name, node_word};
+use crate::text;
+use crate::theme::{Tint, operation_state};
+
+/// At most this many bands are labelled.
+const LABELLED_BANDS_MAX: usize = 24;
+
+pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>, selected: NodeId) {
+    let now = plot.column(plot.diagram.to);
+    for lane in &plot.lanes {
+        let (glyph, tint) = node_glyph(lane.node);
+        canvas.glyph(point(0, lane.row), glyph, tint);
+        let tint = if lane.node.id == selected {
+            Tint::Accent
+        } else {
+            Tint::Plain
+        };
+        canvas.text(
+            point(2, lane.row),
+            &node_name(lane.node, plot.left - 3),
+            tint,
+        );
+        canvas.hit(point(0, lane.row), plot.left, Hit::Node(lane.node.id));
+        for x in plot.left..now {
+            canvas.rule(point(x, lane.row), "─", Tint::Dim);
+        }
+        canvas.rule(point(now, lane.row), "┤", Tint::Dim);
+    }
+    for band in &plot.diagram.bands {
+        draw_band(canvas, plot, band);
+    }
+}
+
+/// The first glyph of a band, the glyph that fills it, and its tint.
+fn band_style(kind: BandKind) -> (&'static str, &'static str, Tint) {
+    match kind {
+        BandKind::Fault => ("~", "~", Tint::Doubtful),
+        BandKind::Leading => ("★", "═", Tint::Good),
+        BandKind::Deposed => ("!", "═", Tint::Bad),
+        BandKind::Paused => ("○", "·", Tint::Doubtful),
+        BandKind::Down => ("×", "░", Tint::Bad),
+    }
+}
+
+fn draw_band(canvas: &mut Canvas<'_>, plot: &Plot<'_>, band: &BandView) {
+    let (first, fill, tint) = band_style(band.kind);
+    let (from, to) = (plot.column(band.from), plot.column(band.to));
+    for row in band.nodes.iter().filter_map(|it| plot.row(*it)) {
+        for x in from..=to {
+            canvas.rule(point(x, row), fill, tint);
+            if band.kind == BandKind::Fault {
+                canvas.shade(point(x, row));
+            }
+        }
+        if band.from >= plot.diagram.from {
+            canvas.glyph(point(from, row), first, tint);
+        }
+    }
+}
+
+pub(super) fn label_bands(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
+    for band in plot.diagram.bands.iter().rev().take(LABELLED_BANDS_MAX) {
+        let (from, to) = (plot.column(band.from), plot.column(band.to));
+        let lanes: Vec<i32> = band
+            .nodes
+            .iter()
+            .filter_map(|it| plot.row(*it))
+            .take(4)
+            .collect();
+        for columns in [56, 32, 20, 10] {
+            let label = text::fit(&band.label, columns);
+            let last = (to - width(&label)).max(from + 2);
+            let mut rows = lanes.clone();
+            rows.extend(
+                lanes
+                    .iter()
+                    .flat_map(|row| [row - 1, row + 1])
+                    .filter(|row| plot.is_gap(*row)),
+            );
+            let places: Vec<Point> = rows
+                .iter()
+                .flat_map(|row| (from..=last).step_by(2).take(32).map(|x| point(x, *row)))
+                .collect();
+            if let Some(at) = canvas.find_room(&places, width(&label), 4) {
+                canvas.text(at, &label, band_style(band.kind).2);
+                break;
+            }
+        }
+    }
+}
+
+/// Writes a replica's present role below its name or, failing that, at the end of its lane. A name may already say it.
+pub(super) fn label_roles(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
+    for lane in plot.lanes.iter().filter(|it| it.node.is_replica) {
+        let (word, tint) = node_word(lane.node);
+        if lane.node.name.contains(word) {
+            continue;
+        }
+        if plot.is_gap(lane.row + 1) {
+            canvas.text(
+                point(2, lane.row + 1),
+                &text::fit(word, plot.left as usize - 3),
+                tint,
+            );
+        } else if let Some(at) = canvas.find_room(
+            &[point(plot.right + 1 - width(word), lane.row)],
+            width(word),
+            8,
+        ) {
+            canvas.text(at, word, tint);
+        }
+    }
+}
+
+fn operation_tint(bar: &OperationBarView) -> Tint {
+    match bar.emphasis {
+        Emphasis::Dimmed => Tint::Dim,
+        Emphasis::Normal => Tint::Plain,
+        Emphasis::Stressed if bar.witness.is_some() => Tint::Bad,
+        Emphasis::Stressed => Tint::Strong,
+    }
+}
+
+pub(super) fn draw_operations(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
+    for is_stressed in [false, true] {
+        for bar in plot
+            .diagram
+            .operations
+            .iter()
+            .filter(|it| (it.emphasis == Emphasis::Stressed) == is_stressed)
+        {
+            let Some(row) = plot.row(bar.node) else {
+                continue;
+            };
+            let (from, to) = (plot.column(bar.from), plot.column(bar.to));
+            for x in from..to {
+                let is_start = x == from && bar.from >= plot.diagram.from;
+                canvas.glyph(
+                    point(x, row),
+                    if is_start { "┣" } else { "━" },
+                    operation_tint(bar),
+                );
+            }
+            let (glyph, _, tint) = operation_state(bar.state);
+            canvas.glyph(
+                point(to, row),
+                glyph,
+                if bar.emphasis == Emphasis::Dimmed {
+                    Tint::Dim
+                } else {
+                    tint
+                },
+            );
+            canvas.hit(point(from, row), to - from + 1, Hit::Event(bar.event));
+        }
+    }
+}
+
+/// Stressed operations choose their places first, and later ones before earlier ones.
+pub(super) fn label_operations(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
+    for is_stressed in [true, false] {
+        for bar in plot
+            .diagram
+            .operations
+            .iter()
+            .rev()
+            .filter(|it| (it.emphasis == Emphasis::Stressed) == is_stressed)
+        {
+            label_operation(canvas, plot, bar);
+        }
+    }
+}
+
+fn label_operation(canvas: &mut Canvas<'_>, plot: &Plot<'_>, bar: &OperationBarView) {
+    let Some(row) = plot.row(bar.node).filter(|_| !bar.labels[0].is_empty()) else {
+        return;
+    };
+    let (from, to) = (plot.column(bar.from), plot.column(bar.to));
+    // A label must not reach over the previous operation of its lane, which needs the room for its own.
+    let earlier = plot
+        .diagram
+        .operations
+        .iter()
+        .rfind(|it| it.node == bar.node && it.event < bar.event && it.emphasis >= bar.emphasis);
+    let first = earlier
+        .map_or(plot.left, |it| plot.column(it.to) + 2)
+        .min(from);
+    let number = bar
+        .witness
+        .map_or_else(String::new, |it| format!("[{it}] "));
+    for label in bar
+        .labels
+        .iter()
+        .map(String::as_str)
+        .chain(bar.witness.map(|_| ""))
+    {
+        let label = text::fit(format!("{number}{label}").trim_end(), 48);
+        let columns = width(&label);
+        let mut places = Vec::new();
+        if plot.is_gap(row - 1) {
+            places.extend(
+                ((to + 1 - columns).clamp(first, from)..=from)
+                    .rev()
+                    .map(|x| point(x, row - 1)),
+            );
+        }
+        if earlier.is_none() && from - columns > plot.left {
+            places.push(point(from - columns - 1, row));
+        }
+        if places.is_empty() || bar.witness.is_some() {
+            places.push(point(to + 2, row));
+        }
+        let inside = (to - from > columns + 2).then_some(point(from + 2, row));
+        let clear = canvas.find_room(&places, columns, 0);
+        if let Some(at) = clear
+            .or(inside)
+            .or_else(|| canvas.find_room(&places, columns, usize::MAX))
+        {
+            canvas.text(at, &label, operation_tint(bar));
+            canvas.hit(at, columns, Hit::Event(bar.event));
+            return;
+        }
+    }
+}

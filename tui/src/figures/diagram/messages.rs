@@ -1,0 +1,191 @@
+//! Messages as slanted lines between lanes, and their labels.
+
+use seedbed_scenarios::view::{ArrowView, Delivery, Emphasis};
+
+use super::Plot;
+use crate::figures::Hit;
+use crate::figures::canvas::{Canvas, Dot, Pen, Point, point, width};
+use crate::figures::symbols::{Key, kind_tint};
+use crate::text;
+use crate::theme::Tint;
+
+/// Up to this many messages in flight say when they will arrive.
+const COUNTDOWNS_MAX: usize = 4;
+
+/// The visible part of a message.
+struct Course {
+    start: Dot,
+    /// How far it has got.
+    tip: Dot,
+    /// Where it ends or will end, or where it leaves the plot.
+    end: Dot,
+}
+
+impl Course {
+    fn new(plot: &Plot<'_>, message: &ArrowView) -> Option<Self> {
+        let start = plot.dot(message.left_at, plot.row(message.from)?);
+        let mut end = plot.dot(message.ends_at, plot.row(message.to)?);
+        if matches!(message.delivery, Delivery::Lost | Delivery::Held) {
+            // It stops short of the receiver. A message that is lost as it leaves still needs a direction.
+            let rows = (end.y - start.y) / 4.0;
+            if rows.abs() > 1.5 {
+                end.y -= 4.0 * rows.signum();
+            }
+            end.x = end.x.max(start.x + 3.0);
+        }
+        let (left, right) = (plot.left as f32 * 2.0 + 0.1, plot.right as f32 * 2.0 + 1.0);
+        let at_x = |x: f32| {
+            start.towards(
+                end,
+                ((x - start.x) / (end.x - start.x).max(0.01)).clamp(0.0, 1.0),
+            )
+        };
+        let tip = if message.delivery == Delivery::InFlight {
+            plot.dot(plot.diagram.to, 0).x
+        } else {
+            right
+        };
+        (end.x >= left && start.x <= right).then(|| Self {
+            start: at_x(left),
+            tip: at_x(tip),
+            end: at_x(right),
+        })
+    }
+}
+
+fn tint(message: &ArrowView) -> Tint {
+    if message.emphasis == Emphasis::Dimmed {
+        Tint::Dim
+    } else {
+        kind_tint(message.kind)
+    }
+}
+
+/// The visible messages, dimmed ones first.
+fn courses<'a>(plot: &Plot<'a>) -> Vec<(&'a ArrowView, Course)> {
+    let messages = plot.diagram.messages.iter();
+    let is_dimmed = |it: &&ArrowView| it.emphasis == Emphasis::Dimmed;
+    let ordered = messages
+        .clone()
+        .filter(is_dimmed)
+        .chain(messages.filter(|it| !is_dimmed(it)));
+    ordered
+        .filter_map(|it| Some((it, Course::new(plot, it)?)))
+        .collect()
+}
+
+pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
+    let courses = courses(plot);
+    for (message, course) in &courses {
+        let spacing = if message.emphasis == Emphasis::Dimmed {
+            2
+        } else {
+            1
+        };
+        let pen = Pen {
+            tint: tint(message),
+            spacing,
+            hit: Hit::Event(message.event),
+        };
+        canvas.line(course.start, course.tip, pen);
+        canvas.line(course.tip, course.end, Pen { spacing: 3, ..pen });
+    }
+    for (message, course) in courses.iter().rev() {
+        draw_head(canvas, plot, message, course);
+    }
+}
+
+fn draw_head(canvas: &mut Canvas<'_>, plot: &Plot<'_>, message: &ArrowView, course: &Course) {
+    let goes_down = plot.row(message.to) > plot.row(message.from);
+    let (solid, hollow) = if goes_down {
+        ("▼", "▽")
+    } else {
+        ("▲", "△")
+    };
+    let mut at = course.end.cell();
+    let (glyph, tint) = match message.delivery {
+        Delivery::Delivered => (solid, tint(message)),
+        Delivery::InFlight if Some(at.y) == plot.row(message.to) => (hollow, tint(message)),
+        Delivery::InFlight => ("▷", tint(message)),
+        Delivery::Lost | Delivery::Rejected => ("✗", Tint::Bad),
+        Delivery::Held | Delivery::Queued => ("∥", Tint::Doubtful),
+    };
+    // Where an operation's bar has the cell, the head goes in the row before it.
+    let before = course
+        .end
+        .towards(
+            course.start,
+            (3.0 / (course.end.y - course.start.y).abs().max(3.0)).min(1.0),
+        )
+        .cell();
+    if !canvas.is_free(at) && plot.is_gap(before.y) && at.x - before.x <= 3 {
+        at = before;
+    }
+    let tip = (message.delivery == Delivery::InFlight).then(|| (course.tip.cell(), "•"));
+    for (at, glyph) in [(at, glyph)].into_iter().chain(tip) {
+        if canvas.is_free(at) {
+            canvas.glyph(at, glyph, tint);
+            canvas.hit(at, 1, Hit::Event(message.event));
+        }
+    }
+}
+
+/// Names each message beside its line if there is room, and otherwise abbreviates it.
+pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &Key) {
+    let mut courses = courses(plot);
+    if courses.iter().any(|it| it.0.emphasis != Emphasis::Dimmed) {
+        courses.retain(|it| it.0.emphasis != Emphasis::Dimmed);
+    }
+    let in_flight = courses
+        .iter()
+        .filter(|it| it.0.delivery == Delivery::InFlight);
+    if in_flight.clone().count() <= COUNTDOWNS_MAX {
+        for (message, course) in in_flight {
+            label_arrival(canvas, plot, message, course);
+        }
+    }
+    let is_sparse = courses.len() as i32 * 40 <= canvas.width * plot.axis_row;
+    // Of a broadcast, only the first message is named in full.
+    let mut named: Option<&ArrowView> = None;
+    for (message, course) in &courses {
+        let is_repeat =
+            named.is_some_and(|it| it.kind == message.kind && it.left_at == message.left_at);
+        let labels = [message.kind.name, key.code(message.kind)];
+        for label in &labels[usize::from(is_repeat || !is_sparse)..] {
+            let columns = width(label);
+            let is_code = *label == labels[1];
+            let mut places = Vec::new();
+            for share in [0.5, 0.35, 0.65, 0.2, 0.8] {
+                let at = course.start.towards(course.tip, share).cell();
+                if is_code {
+                    places.push(at);
+                } else if course.tip.x - course.start.x
+                    > 4.0 * (course.tip.y - course.start.y).abs()
+                {
+                    places.extend([-1, 1].map(|y| at.offset(-columns / 2, y)));
+                } else {
+                    places.extend([1, -columns, 2, -columns - 1, 3].map(|x| at.offset(x, 0)));
+                }
+            }
+            places.retain(|at| at.x >= plot.left && plot.is_gap(at.y));
+            if let Some(at) = canvas.find_room(&places, columns, if is_code { 2 } else { 0 }) {
+                canvas.text(at, label, tint(message));
+                canvas.hit(at, columns, Hit::Event(message.event));
+                named = Some(*message).filter(|_| !is_code).or(named);
+                break;
+            }
+        }
+    }
+}
+
+fn label_arrival(canvas: &mut Canvas<'_>, plot: &Plot<'_>, message: &ArrowView, course: &Course) {
+    let label = format!("in {}", text::short(message.ends_at.since(plot.diagram.to)));
+    let (end, columns) = (course.end.cell(), width(&label));
+    let x = (end.x - columns / 2).min(plot.right + 1 - columns);
+    let mut places: Vec<Point> = [1, -1].map(|y| point(x, end.y + y)).into();
+    places.retain(|at| at.x > plot.column(plot.diagram.to) && plot.is_gap(at.y));
+    places.insert(0, end.offset(2, 0));
+    if let Some(at) = canvas.find_room(&places, columns, 0) {
+        canvas.text(at, &label, tint(message));
+    }
+}

@@ -1,0 +1,202 @@
+//! The space-time diagram: a lane for each node, with time running to the right.
+//!
+//! From the top, the area holds the lanes, the time axis and the key. Parts claim their cells in order of importance: names and
+//! operations first, then messages, then the labels of bands and messages in the room that is left.
+
+mod axis;
+mod lanes;
+mod messages;
+
+use ratatui::buffer::Buffer;
+use ratatui::layout::Rect;
+use seedbed_scenarios::view::{DiagramView, NodeView, TimeAxis, View};
+use seedbed_sim::{Instant, NodeId};
+
+use super::Hit;
+use super::canvas::{Canvas, Dot, point, width};
+use super::symbols::Key;
+use crate::text;
+use crate::theme::{Theme, Tint};
+
+/// The symbols of the diagram and their meanings.
+pub const LEGEND: &[(&str, &str)] = &[
+    ("★ ● ◇ ■", "leader or head, other replica, client, service"),
+    (
+        "┣━━✓",
+        "an operation: ✓ succeeded, ✗ failed, ? outcome unknown, … open",
+    ),
+    (
+        "[1]",
+        "an operation of the anomaly, numbered as in its story",
+    ),
+    (
+        "⠑⠢▼",
+        "a message, from sending to handling; the last row explains its letters",
+    ),
+    ("•⠠▽", "a message in flight, and where it will arrive"),
+    ("⠑⠢✗", "a lost message"),
+    ("⠑⠢∥", "a message that waits at a cut or in an inbox"),
+    (
+        "═══",
+        "the node leads; red once a later epoch has another leader",
+    ),
+    ("×░░", "the node is down"),
+    ("○··", "the node is paused"),
+    ("~~~", "another fault affects the node or its links"),
+    (
+        "◆",
+        "the selected event; its causes and effects are solid, the rest dotted",
+    ),
+    ("─≈─", "idle time, drawn shorter than it is"),
+];
+
+const NAME_COLUMNS_MAX: i32 = 16;
+const LANE_GAP_MAX: i32 = 11;
+
+/// Where the lanes and the times of a diagram are on the canvas.
+struct Plot<'a> {
+    diagram: &'a DiagramView,
+    lanes: Vec<Lane<'a>>,
+    /// The first and the last column to the right of the names.
+    left: i32,
+    right: i32,
+    /// The row of the axis. The lanes are above it.
+    axis_row: i32,
+}
+
+struct Lane<'a> {
+    node: &'a NodeView,
+    row: i32,
+}
+
+/// Draws the diagram inside `area`, and returns what can be clicked.
+pub fn draw(
+    theme: Theme,
+    view: &View,
+    diagram: &DiagramView,
+    selected: NodeId,
+    area: Rect,
+    buffer: &mut Buffer,
+) -> Vec<(Rect, Hit)> {
+    let mut canvas = Canvas::new(theme, area, buffer);
+    if canvas.width < 16 || canvas.height < 3 {
+        canvas.text(point(0, 0), "Too small", Tint::Dim);
+        return Vec::new();
+    }
+    let plot = Plot::new(view, diagram, &canvas);
+    let key = Key::new(&mut diagram.messages.iter().map(|it| it.kind));
+    axis::draw(&mut canvas, &plot);
+    lanes::draw(&mut canvas, &plot, selected);
+    lanes::draw_operations(&mut canvas, &plot);
+    messages::draw(&mut canvas, &plot);
+    if let Some((node, at)) = diagram.selected
+        && let Some(row) = plot.row(node)
+        && at >= diagram.from
+    {
+        canvas.glyph(point(plot.column(at), row), "◆", Tint::Accent);
+    }
+    lanes::label_operations(&mut canvas, &plot);
+    lanes::label_bands(&mut canvas, &plot);
+    lanes::label_roles(&mut canvas, &plot);
+    messages::label(&mut canvas, &plot, &key);
+    draw_footer(&mut canvas, &plot, &key);
+    canvas.into_hits()
+}
+
+/// The key, and what is left out.
+fn draw_footer(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &Key) {
+    let diagram = plot.diagram;
+    let hidden_lanes = diagram.lane_count.saturating_sub(plot.lanes.len());
+    if hidden_lanes > 0 {
+        let more = text::fit(&format!("+{hidden_lanes} more"), plot.left as usize - 1);
+        canvas.text(point(0, plot.axis_row), &more, Tint::Doubtful);
+    }
+    let start = point(0, plot.axis_row + 1);
+    if let Some(notice) = &diagram.notice {
+        canvas.text(start, notice, Tint::Doubtful);
+        return;
+    }
+    let (long, short) = match (diagram.is_thinned, diagram.hides_heartbeats) {
+        (true, true) => ("heartbeats and some messages hidden", "some hidden"),
+        (true, false) => ("some messages hidden", "some hidden"),
+        (false, true) => ("heartbeats hidden", "some hidden"),
+        (false, false) => ("", ""),
+    };
+    let omitted = if key.width() + width(long) <= canvas.width {
+        long
+    } else {
+        short
+    };
+    let end = canvas.width - width(omitted);
+    key.draw(canvas, start, end - 1);
+    canvas.text(start.offset(end, 0), omitted, Tint::Dim);
+}
+
+impl<'a> Plot<'a> {
+    fn new(view: &'a View, diagram: &'a DiagramView, canvas: &Canvas<'_>) -> Self {
+        let axis_row = canvas.height - 2;
+        let nodes = diagram
+            .lanes
+            .iter()
+            .filter_map(|id| view.nodes.get(id.index()));
+        let nodes: Vec<&NodeView> = nodes.take(axis_row as usize).collect();
+        // All nodes count, so that the plot does not move when lanes change.
+        let names = view
+            .nodes
+            .iter()
+            .map(|it| width(&it.name))
+            .fold(8, i32::max);
+        Self {
+            diagram,
+            lanes: spread(&nodes, axis_row),
+            left: names.min(NAME_COLUMNS_MAX).min(canvas.width / 6) + 3,
+            right: canvas.width - 1,
+            axis_row,
+        }
+    }
+
+    fn row(&self, node: NodeId) -> Option<i32> {
+        self.lanes
+            .iter()
+            .find(|it| it.node.id == node)
+            .map(|it| it.row)
+    }
+
+    /// Whether a row is part of the plot and holds no lane.
+    fn is_gap(&self, row: i32) -> bool {
+        (0..self.axis_row).contains(&row) && self.lanes.iter().all(|it| it.row != row)
+    }
+
+    /// An instant on a row. It may lie to the left or right of the plot.
+    fn dot(&self, at: Instant, row: i32) -> Dot {
+        let share = self.diagram.axis.position(at) as f32 / TimeAxis::WIDTH as f32;
+        point(self.left, row)
+            .centre()
+            .towards(point(self.right, row).centre(), share)
+    }
+
+    /// The column of an instant, clamped to the plot.
+    fn column(&self, at: Instant) -> i32 {
+        self.dot(at, 0).cell().x.clamp(self.left, self.right)
+    }
+}
+
+/// Spreads lanes over `rows`. The top row is kept for labels. If not every gap can have a row, the upper gaps get them.
+fn spread<'a>(nodes: &[&'a NodeView], rows: i32) -> Vec<Lane<'a>> {
+    let count = nodes.len() as i32;
+    let top = i32::from(rows > count);
+    let gaps = (count - 1).max(1);
+    let mut spare = rows - count - top;
+    // A row below the last lane holds its role.
+    spare -= i32::from(spare > gaps);
+    let gap = (spare / gaps).min(LANE_GAP_MAX);
+    let wider = if gap < 3 { spare % gaps } else { 0 };
+    let first = top + (spare - gap * (count - 1) - wider + 1) / 2;
+    (0..)
+        .zip(nodes)
+        .map(|(index, node)| Lane {
+            node,
+            row: first + index * (gap + 1) + index.min(wider),
+        })
+        .collect()
+}
