@@ -6,6 +6,7 @@ pub mod compare;
 pub mod course;
 pub mod draw;
 pub mod encoding;
+pub mod experiment;
 pub mod export;
 pub mod families;
 pub mod file;

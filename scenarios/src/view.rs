@@ -4,6 +4,7 @@
 mod boxes;
 mod cluster;
 mod columns;
+mod comparison;
 mod diagram;
 mod leaders;
 mod section;
@@ -19,6 +20,7 @@ use seedbed_sim::{EventId, Fault, FaultId, Instant, NodeId, Span};
 pub use boxes::{BarsView, FactView, PartKind, PartView, RowView};
 pub use cluster::{ClusterShape, ClusterView, Flow, LinkView, MemberView};
 pub use columns::{Cell, Columns};
+pub use comparison::{ComparisonView, DifferenceView, PairView, Trend};
 pub use diagram::{
     ArrowView, AxisPoint, BandKind, BandView, CausalityView, Delivery, DiagramQuery, DiagramView,
     Emphasis, MessageKind, OperationBarView, TimeAxis,

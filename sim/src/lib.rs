@@ -70,5 +70,6 @@ pub use trace::{
     Digest, DropReason, Record, RecordKind, ReplyKind, Trace, TraceLevel, stable_hash,
 };
 pub use world::{
-    ActiveFault, FaultError, MessageInFlight, NodeSpec, NodeState, Sent, Stop, World, WorldSpec,
+    ActiveFault, FaultError, MessageAction, MessageInFlight, NodeSpec, NodeState, Sent, Stop,
+    World, WorldSpec,
 };

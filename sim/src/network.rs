@@ -202,6 +202,15 @@ impl Network {
         }
     }
 
+    /// Replaces the links, and keeps the state of connections and queues.
+    pub(crate) fn replace_spec(&mut self, spec: NetworkSpec) {
+        *self = Self {
+            connections: std::mem::take(&mut self.connections),
+            lines: std::mem::take(&mut self.lines),
+            ..Self::new(spec, self.node_count)
+        };
+    }
+
     /// Whether there is nothing to any link but delay and loss.
     #[inline]
     pub(crate) fn is_plain(&self) -> bool {

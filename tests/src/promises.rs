@@ -62,6 +62,7 @@ pub fn draw(mode: &Mode, seed: u64, beyond: Option<&Step>) -> Scenario {
     scenario = nemesis::made_explicit(scenario, &drawn);
     if let Some(Step::Clock(ppm)) = beyond {
         scenario.faults.push(TimedFault {
+            keep_draws: false,
             at: Span::ZERO,
             until: Some(FAULTS_END),
             faults: vec![Fault::ClockDrift {

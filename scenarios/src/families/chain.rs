@@ -194,6 +194,10 @@ impl Hosted for Node {
         replicas.chain(services).chain(clients).collect()
     }
 
+    fn is_same_config(a: &Config, b: &Config) -> bool {
+        a == b
+    }
+
     fn tell(note: &Note, names: &[String]) -> String {
         note.sentence(|node| &names[node.index()])
     }

@@ -155,6 +155,24 @@ impl Family for Settings {
         Some(setting.take_over(self, &standard()))
     }
 
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        let Protocol::Leaderless(new) = new else {
+            return None;
+        };
+        if self.copies != new.copies
+            || self.virtual_nodes != new.virtual_nodes
+            || self.cluster_per_site != new.cluster_per_site
+        {
+            Some("which replicas hold a key, because nothing would move the data")
+        } else if self.conflicts != new.conflicts {
+            Some("how it resolves conflicts, because stored versions follow the old rule")
+        } else if self.changes != new.changes || self.restores != new.restores {
+            Some("its planned joins, departures and restores, because they have their own times")
+        } else {
+            None
+        }
+    }
+
     fn leave_out_sizes(&mut self) {
         self.fallback_after = Span::ZERO;
         self.handoff_every = Span::ZERO;
@@ -292,6 +310,10 @@ impl Hosted for Node {
         let clients = scenario.clients.iter();
         let clients = clients.map(|it| nodes.client(site_number(scenario, &it.site)));
         replicas.chain(clients).collect()
+    }
+
+    fn is_same_config(a: &Config, b: &Config) -> bool {
+        a == b
     }
 
     fn tell(note: &Note, names: &[String]) -> String {

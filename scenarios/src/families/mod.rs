@@ -248,6 +248,11 @@ pub(crate) trait Family {
         &[]
     }
 
+    /// A setting that differs in `new` and that a running cluster cannot change, with the reason: `its …, because …`.
+    fn fixed_setting(&self, _new: &Protocol) -> Option<&'static str> {
+        None
+    }
+
     /// Reads the settings from `[cluster]`.
     fn read(&mut self, table: &reader::Table<'_>, members: &Members<'_, '_>);
 

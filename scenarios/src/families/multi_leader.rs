@@ -203,6 +203,24 @@ impl Family for Settings {
         Some(is_simpler)
     }
 
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        let Protocol::MultiLeader(new) = new else {
+            return None;
+        };
+        if self.follows != new.follows {
+            Some("which replicas lead, because each leader numbers its own writes")
+        } else if self.conflicts != new.conflicts
+            || self.clock != new.clock
+            || self.texts != new.texts
+            || self.counters != new.counters
+            || self.sets != new.sets
+        {
+            Some("how it resolves conflicts, because stored versions follow the old rule")
+        } else {
+            None
+        }
+    }
+
     fn leave_out_sizes(&mut self) {
         self.report_every = Span::ZERO;
         self.request_timeout = Span::ZERO;
@@ -347,6 +365,10 @@ impl Hosted for Node {
         let clients = scenario.clients.iter().zip(0..);
         let clients = clients.map(|(it, number)| nodes.client(site_of(&it.site), number));
         replicas.chain(clients).collect()
+    }
+
+    fn is_same_config(a: &Config, b: &Config) -> bool {
+        a == b
     }
 
     fn tell(note: &Note, names: &[String]) -> String {

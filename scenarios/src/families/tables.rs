@@ -105,6 +105,17 @@ impl Family for Settings {
         Some(setting.take_over(self, &standard))
     }
 
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        let Protocol::Tables(new) = new else {
+            return None;
+        };
+        if self.log != new.log {
+            Some("its kind of log, because the log holds entries of the old kind")
+        } else {
+            None
+        }
+    }
+
     fn leave_out_sizes(&mut self) {
         self.heartbeat = Span::ZERO;
     }
@@ -207,6 +218,10 @@ impl Hosted for Node {
         replicas
             .chain(scenario.clients.iter().map(client))
             .collect()
+    }
+
+    fn is_same_config(a: &Config, b: &Config) -> bool {
+        a == b
     }
 
     fn tell(note: &Note, names: &[String]) -> String {

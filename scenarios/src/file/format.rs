@@ -20,6 +20,7 @@ use crate::families;
 /// Files with what the catalog has no example of.
 pub(super) const EXAMPLES: &[(&str, &str)] = &[
     ("chain.toml", include_str!("examples/chain.toml")),
+    ("changes.toml", include_str!("examples/changes.toml")),
     ("cluster.toml", include_str!("examples/cluster.toml")),
     ("engines.toml", include_str!("examples/engines.toml")),
     ("faults.toml", include_str!("examples/faults.toml")),
@@ -89,6 +90,7 @@ impl Format {
         for (_, standard) in families::CATALOG {
             let protocol = standard();
             format.allow("a message", "kind", protocol.message_kinds());
+            format.allow("a message in flight", "kind", protocol.message_kinds());
             format.allow("a fault", "message", protocol.message_kinds());
             format.allow("a fault", "note", protocol.note_kinds());
         }

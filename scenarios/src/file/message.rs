@@ -61,12 +61,7 @@ fn read_name(table: &Table<'_>, protocol: Option<&Protocol>, names: &Names) -> O
             problem.expected("another node")
         });
     }
-    let kind = table.required("kind", "what the protocol calls it, such as \"append\"");
-    let kind = kind.and_then(|value| {
-        let kinds = protocol?.message_kinds().iter();
-        let kinds: Vec<(&str, Kind)> = kinds.map(|kind| (*kind, Kind(kind))).collect();
-        value.one_of(&kinds)
-    });
+    let kind = read_kind(table, protocol);
     let number = table.or("number", 1, |value| value.small(1..=u32::MAX));
     let after = table.or("after", Instant::ZERO, read_instant);
     Some(MessageName {
@@ -76,6 +71,13 @@ fn read_name(table: &Table<'_>, protocol: Option<&Protocol>, names: &Names) -> O
         after,
         number,
     })
+}
+
+pub(super) fn read_kind(table: &Table<'_>, protocol: Option<&Protocol>) -> Option<Kind> {
+    let value = table.required("kind", "what the protocol calls it, such as \"append\"")?;
+    let kinds = protocol?.message_kinds().iter();
+    let kinds: Vec<(&str, Kind)> = kinds.map(|kind| (*kind, Kind(kind))).collect();
+    value.one_of(&kinds)
 }
 
 fn read_instant(value: &Value<'_>) -> Option<Instant> {

@@ -178,6 +178,10 @@
 //! fate = "delay"                   # it travels for so long: `by`
 //! by = "2s"                        # (or `lose`; `hold` until an instant, `until`; `duplicate`, again after `by`)
 //!
+//! [[change]]                       # a change to the running cluster
+//! at = "700ms"
+//! set = ["heartbeat=20ms"]         # or `lift` a fault, or decide the fate of a `message` in flight
+//!
 //! [[expect]]
 //! check = "read-your-writes-in-real-time"       # or any other of the checkers
 //! verdict = "violated"             # or holds
@@ -200,6 +204,7 @@
 
 mod apply;
 mod bound;
+pub(crate) mod change;
 pub(crate) mod cluster;
 pub(crate) mod diagnostic;
 mod disk;
@@ -282,6 +287,8 @@ pub const LOAD_OPERATIONS_MAX: u64 = 1_000_000;
 pub const LOAD_BYTES_MAX: u64 = 256 * 1024 * 1024;
 /// The most messages whose fate a file may decide.
 pub const MESSAGES_MAX: usize = 100_000;
+/// The most timed changes.
+pub const CHANGES_MAX: usize = 1_000;
 /// The most nemeses.
 pub const NEMESES_MAX: usize = 16;
 /// The most faults, on the timeline or of one nemesis.
@@ -357,7 +364,12 @@ fn read_text_among(protocols: &Catalog, text: &str, problems: &Problems) -> Opti
         }
     };
     let root = Table::new("the scenario", 0..0, tree.get_ref(), problems);
-    read_root(root, protocols)
+    let mut changes = Vec::new();
+    let mut scenario = read_root(root, protocols, &mut changes)?;
+    if problems.is_empty() {
+        change::configuration::resolve(&mut scenario, changes, text, problems);
+    }
+    Some(scenario)
 }
 
 /// Reads another kind of TOML file, with the same diagnostics as a scenario. `what` names the file's root table in messages.
@@ -390,7 +402,11 @@ fn syntax_problem(error: &toml::de::Error) -> Problem {
     }
 }
 
-fn read_root(root: Table<'_>, protocols: &Catalog) -> Option<Scenario> {
+fn read_root(
+    root: Table<'_>,
+    protocols: &Catalog,
+    changes: &mut Vec<change::LocatedChange>,
+) -> Option<Scenario> {
     let schema = root.required("schema", "the version of the format: `schema = 1`");
     if let Some(schema) = schema {
         let version = schema.integer(1..=u64::from(u32::MAX))?;
@@ -432,6 +448,7 @@ fn read_root(root: Table<'_>, protocols: &Catalog) -> Option<Scenario> {
     let faults = timeline::read_faults(&root, duration, &names, protocol);
     let nemeses = nemesis::read_nemeses(&root, duration, count, &names);
     let messages = message::read_messages(&root, protocol, &names);
+    *changes = change::read_changes(&root, duration, protocol, &names);
     let doings = timeline::doings(&steps, &loads);
     let (expectations, bounds) = timeline::read_expectations(&root, &doings, &names, &loads);
     let suggestions = suggestions::read(&root);
@@ -455,6 +472,7 @@ fn read_root(root: Table<'_>, protocols: &Catalog) -> Option<Scenario> {
         faults,
         nemeses,
         messages,
+        changes: Vec::new(),
         expectations,
         bounds,
     })

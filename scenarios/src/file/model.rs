@@ -16,6 +16,7 @@ use seedbed_sim::{
     ScheduledMessage, Span,
 };
 
+pub use super::change::{ChangeAction, FaultSelector, MessageSelector, TimedChange};
 pub use super::placement::Partition;
 use crate::bounds::Bound;
 use crate::checkers::Terms;
@@ -65,6 +66,8 @@ pub struct Scenario {
     pub faults: Vec<TimedFault>,
     /// What becomes of single messages, in the place of what their links draw.
     pub messages: Vec<ScheduledMessage>,
+    /// Changes to the running cluster, in order of time.
+    pub changes: Vec<TimedChange>,
     /// What goes wrong by chance, drawn from the seed.
     pub nemeses: Vec<Nemesis>,
     /// What should come out.
@@ -95,6 +98,7 @@ impl Scenario {
             switchovers: Vec::new(),
             faults: Vec::new(),
             messages: Vec::new(),
+            changes: Vec::new(),
             nemeses: Vec::new(),
             expectations: Vec::new(),
             bounds: Vec::new(),
@@ -470,6 +474,8 @@ pub struct TimedFault {
     /// The faults that begin together. There are several where a `between` or `from`/`to` names sites, which hold many
     /// links; never empty.
     pub faults: Vec<Fault>,
+    /// Whether later random partitions are drawn as if these faults had not happened.
+    pub keep_draws: bool,
 }
 
 /// What should come out of one check.

@@ -17,7 +17,7 @@ pub(crate) enum Named {
     /// A service that users can ask.
     OutsideStore(NodeId),
     Client(NodeId),
-    /// A client that belongs to a load; scripts can't use it.
+    /// A client that belongs to a load; a step must `borrow` it.
     LoadClient(NodeId),
 }
 
@@ -149,6 +149,14 @@ impl Names {
     pub(crate) fn client(&self, value: &Value<'_>) -> Option<NodeId> {
         self.find(value, "scripted client", |named| match named {
             Named::Client(id) => Some(id),
+            _ => None,
+        })
+    }
+
+    /// Reads the name of a scripted client, or of a client of a load.
+    pub(crate) fn any_client(&self, value: &Value<'_>) -> Option<NodeId> {
+        self.find(value, "client", |named| match named {
+            Named::Client(id) | Named::LoadClient(id) => Some(id),
             _ => None,
         })
     }

@@ -13,7 +13,7 @@ use crate::families::{Ability, read_statement, table_of, who_can};
 use crate::history::Function;
 
 /// What a step can do, and the function of histories that it is.
-pub(super) const VERBS: &[(&str, &str)] = &[
+pub(crate) const VERBS: &[(&str, &str)] = &[
     ("get", "read"),
     ("put", "write"),
     ("create", "create"),
@@ -77,7 +77,14 @@ impl<'a> Script<'a, '_> {
     fn read_step(&mut self, table: &Table<'a>, names: &Names) -> bool {
         let when = self.read_when(table);
         let client = table.required("client", "the name of a [[client]]");
-        let client = client.and_then(|value| names.client(&value));
+        let borrows = table.or("borrow", false, Value::boolean);
+        let client = client.and_then(|value| {
+            if borrows {
+                names.any_client(&value)
+            } else {
+                names.client(&value)
+            }
+        });
         let verb = table.kind("do", VERBS);
         let key = match verb {
             // It is about a table, as the statement says.

@@ -33,7 +33,7 @@ fn read_suggestion(table: Table<'_>) -> Option<Suggestion> {
     })
 }
 
-fn read_assignments(value: &Value<'_>) -> Option<Vec<String>> {
+pub(super) fn read_assignments(value: &Value<'_>) -> Option<Vec<String>> {
     let items = value.items(ASSIGNMENTS, ASSIGNMENTS_MAX)?;
     if items.is_empty() {
         value.wrong("is empty", |problem| problem.expected(ASSIGNMENTS));

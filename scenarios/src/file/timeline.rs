@@ -50,10 +50,16 @@ pub(super) fn read_faults(
             continue;
         };
         let faults = read_fault(&table, kind, (names, protocol), &mut links_left);
+        let keep_draws = table.or("keep_draws", false, Value::boolean);
         let whole = faults.map(|faults| (faults, joins_at(&table, at, until)));
         table.finish();
         if let Some((faults, (at, until))) = whole {
-            all.push(TimedFault { at, until, faults });
+            all.push(TimedFault {
+                at,
+                until,
+                faults,
+                keep_draws,
+            });
         }
     }
     all

@@ -141,6 +141,7 @@ fn draw_one(scenario: &Scenario, nemesis: &Nemesis, seed: Seed) -> Drawn {
                 at,
                 until: Some(until).filter(|until| *until < scenario.duration),
                 faults: vec![fault],
+                keep_draws: false,
             });
         }
         at += stream.sample(&gaps).max(Span::from_nanos(1));

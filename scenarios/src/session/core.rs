@@ -13,6 +13,7 @@ use seedbed_sim::{
 
 use super::apart::ApartLog;
 use super::causality::CausalIndex;
+use super::changes::ChangeLog;
 use super::commit_waits::CommitWaits;
 use super::contents::final_state;
 use super::driver::Planned;
@@ -123,6 +124,9 @@ impl<P: Hosted> Observer<P> for Sink<P> {
 pub(super) struct Core<P: Hosted> {
     pub(super) world: World<P>,
     pub(super) lifecycle: Lifecycle,
+    pub(super) changes: ChangeLog,
+    /// The planted bug, which reconfigured nodes keep.
+    pub(super) planted: P::Planted,
     pub(super) step: u64,
     /// Whether time has passed since the last step: all that was due up to now turned out to be nothing.
     pub(super) waited: bool,
@@ -183,6 +187,8 @@ impl<P: Hosted> Core<P> {
         Self {
             world,
             lifecycle: Lifecycle::new(scenario, plan.seed),
+            changes: ChangeLog::default(),
+            planted,
             step: 0,
             waited: false,
             anomalies: ChunkedVec::default(),
@@ -253,6 +259,9 @@ impl<P: Hosted> Core<P> {
             *heard = sink.heard.take();
             self.count_step();
             self.hear(plan, &mut sink);
+            if !self.changes.draining.is_empty() {
+                self.finish_draining(plan, heard);
+            }
             if self.world.time_stands_still() {
                 self.end(plan, Ending::TimeStandsStill);
             } else if self.lifecycle.phase == Phase::Settling && self.has_settled(plan) {
@@ -262,6 +271,16 @@ impl<P: Hosted> Core<P> {
         }
         *heard = sink.heard;
         false
+    }
+
+    /// Restarts reconfigured clients as part of the step that ended their operations, before they can start another.
+    #[cold]
+    fn finish_draining(&mut self, plan: &Plan, heard: &mut Option<Vec<Heard>>) {
+        let mut sink = self.sink(plan);
+        sink.heard = heard.take();
+        self.restart_drained(plan, &mut sink);
+        *heard = sink.heard.take();
+        self.hear(plan, &mut sink);
     }
 
     /// Lets time pass up to `until`, when no step is left up to then.
@@ -290,7 +309,8 @@ impl<P: Hosted> Core<P> {
         };
         let id = match injection {
             Injection::Inject(fault) => {
-                let (id, fault) = ground.inject(fault)?;
+                let (id, fault) =
+                    ground.inject(&FaultEntry::begun(FaultId(0), fault.clone(), now))?;
                 self.lifecycle
                     .faults
                     .push(FaultEntry::begun(id, fault, now));
@@ -333,6 +353,13 @@ impl<P: Hosted> Core<P> {
             self.end(plan, ending);
             return false;
         }
+        let planned = match planned {
+            Planned::Change(index) => match self.change(plan, index, sink) {
+                Some(fault) => Planned::Heal(fault),
+                None => return true,
+            },
+            other => other,
+        };
         let (now, world) = (self.world.now(), &mut self.world);
         let mut ground = InWorld { plan, world, sink };
         self.lifecycle.perform(plan, planned, now, &mut ground)
@@ -555,7 +582,8 @@ impl<P: Hosted> HostControl for InWorld<'_, P> {
     }
 
     /// Who leads is known here, and the world works out the rest.
-    fn inject(&mut self, fault: &Fault) -> Result<(FaultId, Fault), String> {
+    fn inject(&mut self, entry: &FaultEntry) -> Result<(FaultId, Fault), String> {
+        let fault = &entry.fault;
         let told = |error: FaultError| error.to_string();
         let fault = if let Fault::PartitionShape {
             shape: PartitionShape::Chosen,
@@ -572,7 +600,12 @@ impl<P: Hosted> HostControl for InWorld<'_, P> {
         } else {
             fault.clone()
         };
-        let id = self.world.inject(fault, self.sink).map_err(told)?;
+        let id = if entry.keep_draws {
+            self.world.inject_keeping_draws(fault, self.sink)
+        } else {
+            self.world.inject(fault, self.sink)
+        }
+        .map_err(told)?;
         let active = self.world.faults().last().expect("it holds now");
         Ok((id, active.fault.clone()))
     }

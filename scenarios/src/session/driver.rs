@@ -34,6 +34,8 @@ pub(super) enum Planned {
     FaultBegins(usize),
     /// And ends.
     FaultEnds(usize),
+    /// A timed change happens, by its index.
+    Change(usize),
     /// The scenario's own run is over: no operation begins any more, faults are lifted.
     EndOfRun,
     /// Healing: a fault is lifted.
@@ -67,6 +69,8 @@ pub(super) struct ClientState {
     open: Option<Option<usize>>,
     /// When the last one began.
     begun_at: Instant,
+    /// In a closed load, when its next generated operation is due. A scripted step does not move it.
+    next_due_at: Instant,
     waiting: VecDeque<Intent>,
     /// If its load types: what it has read or written last, by key, and its last word there.
     texts: BTreeMap<Arc<str>, (Arc<str>, Arc<str>)>,
@@ -113,6 +117,7 @@ impl Driver {
             requests: 0,
             open: None,
             begun_at: Instant::ZERO,
+            next_due_at: Instant::ZERO,
             waiting: VecDeque::new(),
             texts: BTreeMap::new(),
         };
@@ -147,6 +152,9 @@ impl Driver {
                 self.plan(Instant::ZERO + until, Planned::FaultEnds(index));
             }
         }
+        for (index, change) in scenario.changes.iter().enumerate() {
+            self.plan(Instant::ZERO + change.at, Planned::Change(index));
+        }
         for (index, step) in scenario.steps.iter().enumerate() {
             if let When::At(at) = step.when {
                 self.plan(Instant::ZERO + at, Planned::Step(index));
@@ -157,6 +165,7 @@ impl Driver {
                 Arrivals::Open { .. } => self.plan_arrival(index, load, Instant::ZERO + load.start),
                 Arrivals::Closed { .. } => {
                     for client in load.clients.clone() {
+                        self.clients[client].next_due_at = Instant::ZERO + load.start;
                         self.plan(Instant::ZERO + load.start, Planned::Turn(client));
                     }
                 }
@@ -288,6 +297,7 @@ impl Driver {
         let load = &scenario.loads[index];
         match load.arrivals {
             Arrivals::Open { .. } => self.loads[index].waiting.pop_front(),
+            Arrivals::Closed { .. } if now < self.clients[client].next_due_at => None,
             Arrivals::Closed { .. } if self.may_go_on(index, load, now) => {
                 Some(self.draw(index, load, now))
             }
@@ -377,6 +387,11 @@ impl Driver {
         &self.clients[client]
     }
 
+    /// Whether a client has an operation open.
+    pub(super) fn is_busy(&self, client: usize) -> bool {
+        self.clients[client].open.is_some()
+    }
+
     /// A client's operation has ended; what follows from that is planned. An operation whose outcome nobody knows may
     /// be going on, so its process ends with it and the client goes on as a new one.
     pub(super) fn ended(
@@ -401,10 +416,19 @@ impl Driver {
             .load
             .map(|load| &scenario.loads[load].arrivals);
         match closed {
+            // Its turn may have come and gone during the step.
+            Some(Arrivals::Closed { .. }) if step.is_some() => {
+                self.plan(now, Planned::Turn(client))
+            }
             Some(Arrivals::Closed { think }) => {
                 let refused = self.clients[client].begun_at == now;
                 let pause = if refused { REFUSED_PAUSE } else { Span::ZERO };
-                self.plan(now + pause.max(*think), Planned::Turn(client));
+                let due_at = now + pause.max(*think);
+                self.clients[client].next_due_at = due_at;
+                self.plan(due_at, Planned::Turn(client));
+                if self.has_waiting(scenario, client) {
+                    self.plan(now, Planned::Turn(client));
+                }
             }
             _ if self.has_waiting(scenario, client) => self.plan(now, Planned::Turn(client)),
             _ => {}
@@ -558,6 +582,11 @@ impl LoadState {
 fn typing(scenario: &Scenario, client: usize) -> Option<usize> {
     let load = scenario.clients[client].load?;
     (scenario.loads[load].writes == Writes::Type).then_some(load)
+}
+
+/// The first key of a load.
+pub(crate) fn first_key(load: &Load) -> String {
+    spelt(load, 0, false)
 }
 
 /// The text of a key.

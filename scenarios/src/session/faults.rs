@@ -14,6 +14,8 @@ pub(super) struct FaultEntry {
     pub(super) from: Instant,
     pub(super) to: Option<Instant>,
     pub(super) active: bool,
+    /// See [`TimedFault::keep_draws`].
+    pub(super) keep_draws: bool,
     /// Why the world would not let it begin, if so: with what a person has done it makes no sense.
     pub(super) refused: Option<String>,
     /// The node that had another one switched off, if that is what it is: the cluster's own doing, and no disturbance of it.
@@ -29,6 +31,7 @@ impl FaultEntry {
             from: Instant::ZERO + timed.at,
             to: timed.until.map(|until| Instant::ZERO + until),
             active: false,
+            keep_draws: timed.keep_draws,
             refused: None,
             by: None,
         };
@@ -46,6 +49,7 @@ impl FaultEntry {
             from,
             to: None,
             active: true,
+            keep_draws: false,
             refused: None,
             by: None,
         }

@@ -25,6 +25,7 @@ use seedbed_sim::{
 
 use super::contents::final_state;
 use super::driver::Planned;
+use super::faults::FaultEntry;
 use super::judgement::judge;
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
 use super::operations::{Answer, Ask, Invoked};
@@ -72,6 +73,11 @@ pub fn stage<H: Host>(
     if !scenario.messages.is_empty() {
         return Err(
             "only the world can decide the fate of single messages; this scenario does".to_owned(),
+        );
+    }
+    if !scenario.changes.is_empty() {
+        return Err(
+            "only the world can apply `[[change]]` tables; this scenario has some".to_owned(),
         );
     }
     let protocol = scenario.cluster.protocol.clone();
@@ -172,7 +178,8 @@ impl<S: Stage> HostControl for OnStage<'_, S> {
         }
     }
 
-    fn inject(&mut self, fault: &Fault) -> Result<(FaultId, Fault), String> {
+    fn inject(&mut self, entry: &FaultEntry) -> Result<(FaultId, Fault), String> {
+        let fault = &entry.fault;
         Ok((self.stage.inject(fault)?, fault.clone()))
     }
 

@@ -64,7 +64,7 @@ pub(super) trait HostControl {
     /// Hands a request to a client.
     fn ask(&mut self, ask: Ask) -> Invoked;
     /// Begins a fault, and says which one it has become; the error says why it can't.
-    fn inject(&mut self, fault: &Fault) -> Result<(FaultId, Fault), String>;
+    fn inject(&mut self, entry: &FaultEntry) -> Result<(FaultId, Fault), String>;
     /// Ends a fault; the error says why it can't.
     fn lift(&mut self, fault: FaultId) -> Result<(), String>;
     /// Whether a node has stopped itself.
@@ -132,7 +132,7 @@ impl Lifecycle {
             }
             Planned::FaultBegins(index) => {
                 let entry = &mut self.faults[index];
-                match ground.inject(&entry.fault) {
+                match ground.inject(entry) {
                     Ok((id, fault)) => {
                         (entry.id, entry.active, entry.fault) = (Some(id), true, fault);
                         entry.from = now;
@@ -159,6 +159,7 @@ impl Lifecycle {
                 self.heal(plan, now, ground);
                 return false;
             }
+            Planned::Change(_) => unreachable!("its host performs changes"),
             Planned::GiveUp => unreachable!("its host gives up"),
         }
         true

@@ -3,9 +3,11 @@
 mod agenda;
 mod apart;
 mod causality;
+pub(crate) mod changes;
 mod checkpoints;
 mod cluster;
 mod commit_waits;
+pub(crate) mod comparison;
 mod contents;
 mod core;
 pub mod determinism;
@@ -42,6 +44,7 @@ use std::sync::Arc;
 use seedbed_sim::lockstep::Heard;
 use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Seed, TraceLevel};
 
+pub(crate) use self::driver::first_key;
 use self::host::Hosted;
 use crate::bounds::{MeasureEntry, Subject};
 use crate::families::{External, OnNodes, Planted};

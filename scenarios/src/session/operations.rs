@@ -109,7 +109,10 @@ impl Operations {
             step,
             load,
         } = intent;
-        let function = driver.typed(&plan.scenario, client, &key, function);
+        let function = match step {
+            Some(_) => function,
+            None => driver.typed(&plan.scenario, client, &key, function),
+        };
         let takes = step.map_or(Span::ZERO, |step| plan.scenario.steps[step].takes);
         let state = driver.client(client);
         let process = state.process;

@@ -19,6 +19,11 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
     /// What each node is told at its boots, in the order of the scenario's node ids.
     fn configs(scenario: &Scenario, planted: Self::Planted) -> Vec<Self::Config>;
 
+    /// Whether two configurations are known to be equal. A timed change restarts the nodes for which they are not.
+    fn is_same_config(_: &Self::Config, _: &Self::Config) -> bool {
+        false
+    }
+
     /// Where a note of the node `by` says that a leader is taken for gone, with which a failover begins: a replica of that
     /// leader's partition.
     fn suspects(_by: NodeId, _: &Self::Note) -> Option<NodeId> {

@@ -109,10 +109,11 @@ pub(super) fn report<P: Hosted>(plan: &Plan, core: &Core<P>, telling: Telling) -
             ms_max: worst.time.as_millis_f64(),
         })
     });
+    let configuration = plan.scenario.configuration_at(core.world.now());
     let mode_of = |leader: &str| {
         let index = plan.names.iter().position(|name| name == leader);
         let leader = NodeId(index.expect("a replica") as u32);
-        P::acknowledges_under(&plan.scenario, leader, &plan.names)
+        P::acknowledges_under(configuration, leader, &plan.names)
     };
     let trace = core.world.trace();
     let end = End {
@@ -126,7 +127,7 @@ pub(super) fn report<P: Hosted>(plan: &Plan, core: &Core<P>, telling: Telling) -
         commits: CommitFacts {
             mode: match core.reigns.iter().find_map(|it| it.all().last()) {
                 Some(last) => mode_of(&last.leader),
-                None => P::acknowledges(&plan.scenario, &plan.names),
+                None => P::acknowledges(configuration, &plan.names),
             },
             waits: core.commit_waits.over.iter().copied().collect(),
         },
@@ -135,6 +136,7 @@ pub(super) fn report<P: Hosted>(plan: &Plan, core: &Core<P>, telling: Telling) -
     };
     let report = Report::new(facts).with_modes(mode_of);
     let mut report = report.with_vacancies(core.vacancies.all());
+    report.warnings.extend_from_slice(&core.changes.warnings);
     report.apart = core.apart.measured(core.world.now()).map(ApartReport::new);
     match telling {
         Telling::Explained => report.with_sections(&sections(plan, core)),

@@ -119,7 +119,8 @@ fn node_view<P: Hosted>(plan: &Plan, core: &Core<P>, id: NodeId) -> NodeView {
                 let is_waiting = leads.is_some_and(|it| it.acknowledged < durable);
                 let doing = match is_waiting {
                     true => {
-                        let mode = P::acknowledges_under(&plan.scenario, id, &plan.names);
+                        let configuration = plan.scenario.configuration_at(world.now());
+                        let mode = P::acknowledges_under(configuration, id, &plan.names);
                         event_text::with_mode(doing, &mode)
                     }
                     false => doing,
@@ -288,7 +289,12 @@ pub(super) fn log_line<P: Hosted>(plan: &Plan, core: &Core<P>, event: EventId) -
     let note = || {
         let index = core.notes.partition_point(|(noted, _)| *noted < event);
         let (noted, text) = core.notes.get(index)?;
-        (*noted == event).then(|| format!("{}: {text}", plan.names[record.node.index()]))
+        // Only timed changes leave notes that no handler caused.
+        let source = match record.cause {
+            EventId::OUTSIDE => "change",
+            _ => &plan.names[record.node.index()],
+        };
+        (*noted == event).then(|| format!("{source}: {text}"))
     };
     let text = match record.kind {
         RecordKind::Note => note(),

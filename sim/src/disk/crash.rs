@@ -116,6 +116,11 @@ impl SimDisk {
         self.spent = Spent::default();
     }
 
+    /// Makes the last [`crash`](Self::crash) the end of a process, not of its machine: everything that it wrote survives.
+    pub(crate) fn keep_unsynced_writes(&mut self) {
+        self.crash_policy = CrashPolicy::Keep;
+    }
+
     /// Puts an empty disk in the place of this one. Tickets go on counting, and faults go on holding.
     pub fn wipe(&mut self) {
         let tickets = self.tickets;

@@ -27,6 +27,17 @@ impl<P: Process> World<P> {
         Ok(self.begin_fault(fault, None, observer))
     }
 
+    /// Like [`inject`](Self::inject), but later random partitions are drawn as if this fault had not happened.
+    pub fn inject_keeping_draws(
+        &mut self,
+        fault: Fault,
+        observer: &mut impl Observer<P>,
+    ) -> Result<FaultId, FaultError> {
+        let id = self.inject(fault, observer)?;
+        self.faults_from_outside -= 1;
+        Ok(id)
+    }
+
     /// A fault that makes sense begins, from outside or because a node has ordered it in an event.
     pub(super) fn begin_fault(
         &mut self,
@@ -282,7 +293,7 @@ impl<P: Process> World<P> {
     }
 
     /// Sets a node's clocks to what its own error and all faults together make of them.
-    fn set_clock(&mut self, id: NodeId) {
+    pub(super) fn set_clock(&mut self, id: NodeId) {
         let drift_ppm = self
             .drift_ppm(id)
             .clamp(i64::from(i32::MIN), i64::from(i32::MAX)) as i32;
@@ -318,7 +329,7 @@ impl<P: Process> World<P> {
     }
 
     /// Sets how long the node's handlers take.
-    fn set_pace(&mut self, id: NodeId) {
+    pub(super) fn set_pace(&mut self, id: NodeId) {
         let own = self.nodes[id.index()].spec.service_time;
         let faults = self.faults.iter().map(|active| &active.fault);
         self.nodes[id.index()].service_time = nodes::service_time(own, id, faults);
@@ -372,7 +383,7 @@ impl<P: Process> World<P> {
         self.die_in(handler, at, observer);
     }
 
-    fn restart(&mut self, id: NodeId) {
+    pub(super) fn restart(&mut self, id: NodeId) {
         let node = &mut self.nodes[id.index()];
         node.crash_faults -= 1;
         if node.crash_faults == 0 && node.process.is_none() {
@@ -413,7 +424,13 @@ impl<P: Process> World<P> {
     }
 
     /// Ends a node's life at `at`, which may lie ahead, at the end of the handler that killed it.
-    fn crash(&mut self, id: NodeId, at: Instant, cause: EventId, observer: &mut impl Observer<P>) {
+    pub(super) fn crash(
+        &mut self,
+        id: NodeId,
+        at: Instant,
+        cause: EventId,
+        observer: &mut impl Observer<P>,
+    ) {
         let node = &mut self.nodes[id.index()];
         // A node that has not come up yet, or was down already, has nothing to lose but its boot.
         if node.process.is_some() {

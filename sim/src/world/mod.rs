@@ -27,6 +27,7 @@
 //! which it leaves (but a message that was lost meets the link [as it is when it is sent again](repeats)); a node that
 //! restarts boots at once; a node reaches itself in no time.
 
+mod changes;
 mod faults;
 mod handler;
 mod node;
@@ -37,6 +38,7 @@ mod transmit;
 
 use std::sync::Arc;
 
+pub use changes::MessageAction;
 pub use node::{NodeSpec, Sent};
 
 use crate::clock::NodeClock;

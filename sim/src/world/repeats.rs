@@ -29,7 +29,7 @@ use crate::{Datum, EventId, InFlight, Instant, NodeId, Observer, Process, Span};
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Lost {
     /// The event of its sending.
-    cause: EventId,
+    pub(super) cause: EventId,
     ends: (NodeId, NodeId),
     left_at: Instant,
     fate: Fate,

@@ -9,7 +9,7 @@ use seedbed_protocols::replication::single_leader::{Election, Message, Note, Rea
 use seedbed_sim::{NodeId, Span};
 
 use super::services::read_phi;
-use super::{Ability, Apply, Family, Keep, Order, Upstream, declared};
+use super::{Ability, Apply, Family, Keep, Order, Protocol, Upstream, declared};
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
 use crate::file::near::quoted;
@@ -145,6 +145,19 @@ impl Family for Settings {
         let before = self.clone();
         more(self);
         Some(*self != before)
+    }
+
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        let Protocol::SingleLeader(new) = new else {
+            return None;
+        };
+        if self.election.is_some() != new.election.is_some() {
+            Some("whether it holds elections, because the epochs in its logs depend on that")
+        } else if self.dependencies != new.dependencies {
+            Some("`dependencies`, because stored values have the old format")
+        } else {
+            None
+        }
     }
 
     fn leave_out_sizes(&mut self) {

@@ -167,6 +167,10 @@ impl Hosted for Node {
         waits_for(&own.acknowledgement_under(leader), names)
     }
 
+    fn is_same_config(a: &Config, b: &Config) -> bool {
+        a == b
+    }
+
     fn tell(note: &Note, names: &[String]) -> String {
         note.sentence(|node| &names[node.index()])
     }

@@ -77,6 +77,7 @@ fn limits() -> String {
         ("sites", file::SITES_MAX as u64),
         ("`[[link]]` tables", file::LINKS_MAX as u64),
         ("`[[message]]` tables", file::MESSAGES_MAX as u64),
+        ("`[[change]]` tables", file::CHANGES_MAX as u64),
         ("steps, including repetitions", file::STEPS_MAX as u64),
         ("bytes in a step's key", file::KEY_BYTES_MAX as u64),
         ("bytes in a text or value", file::TEXT_BYTES_MAX as u64),

@@ -423,6 +423,7 @@ impl Draw {
             steps: Vec::new(),
             loads,
             switchovers: Vec::new(),
+            changes: Vec::new(),
             faults: Vec::new(),
             nemeses: Vec::new(),
             messages: Vec::new(),
@@ -679,7 +680,12 @@ impl Draw {
                 }
             };
             if !faults.is_empty() {
-                scenario.faults.push(TimedFault { at, until, faults });
+                scenario.faults.push(TimedFault {
+                    at,
+                    until,
+                    faults,
+                    keep_draws: false,
+                });
             }
         }
     }

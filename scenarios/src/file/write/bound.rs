@@ -27,19 +27,23 @@ pub(super) fn bound(bound: &Bound) -> Table {
             }
         }
     }
-    let written = |number: u64| match bound.unit() {
-        Unit::Count | Unit::Bytes => number.to_string(),
-        Unit::Ratio => decimal(number),
-        Unit::Time => duration(Span::from_nanos(number)),
-    };
     if let Some(least) = at_least {
-        table.plain("at_least", written(*least));
+        table.plain("at_least", limit(bound, *least));
     }
     if let Some(most) = at_most {
-        table.plain("at_most", written(*most));
+        table.plain("at_most", limit(bound, *most));
     }
     if let Some(other) = times_that_of {
         table.text("times_that_of", other);
     }
     table
+}
+
+/// A limit of a bound, in its unit.
+pub(crate) fn limit(bound: &Bound, number: u64) -> String {
+    match bound.unit() {
+        Unit::Count | Unit::Bytes => number.to_string(),
+        Unit::Ratio => decimal(number),
+        Unit::Time => duration(Span::from_nanos(number)),
+    }
 }

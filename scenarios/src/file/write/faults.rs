@@ -62,11 +62,12 @@ impl Writer<'_> {
     }
 
     /// One fault. There is no default branch, so that a new kind can't be forgotten.
-    fn fault(&self, timed: &TimedFault, fault: &Fault, ends: Option<Ends<'_>>) -> Table {
+    pub(super) fn fault(&self, timed: &TimedFault, fault: &Fault, ends: Option<Ends<'_>>) -> Table {
         let TimedFault {
             at,
             until,
             faults: _,
+            keep_draws,
         } = timed;
         let mut table = Table::item("fault");
         table.plain("at", duration(*at));
@@ -191,6 +192,7 @@ impl Writer<'_> {
             Fault::ClockDrift { ppm, .. } => table.plain("ppm", ppm),
             Fault::Disk(fault) => disk_fault(&mut table, fault),
         }
+        table.unless("keep_draws", keep_draws, &false, bool::to_string);
         table
     }
 }
@@ -257,7 +259,7 @@ fn write_in_flight(table: &mut Table, in_flight: InFlight) {
 
 /// Two places and the way between them.
 #[derive(Clone, Copy)]
-struct Ends<'a> {
+pub(super) struct Ends<'a> {
     from: &'a str,
     to: &'a str,
     direction: Direction,

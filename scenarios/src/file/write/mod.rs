@@ -4,9 +4,13 @@
 //! put together by a program can say more: a link between a part of one site and a part of another, or several faults that
 //! begin together and are not all the links between two places. That is written as several tables, which mean the same.)
 //!
+//! The assignments of a `[[change]]` are written unchanged. They refer to the layout of the original text, such as the number of a
+//! `[[link]]` or a default that nodes inherit, and may mean something else in the new one.
+//!
 //! Each part is taken apart field by field, so that a new field, or a new fault, does not compile until it is written.
 
-mod bound;
+pub(crate) mod bound;
+pub(crate) mod change;
 pub(crate) mod cluster;
 mod disk;
 mod engine;
@@ -105,6 +109,7 @@ impl Writer<'_> {
             faults: _,
             nemeses: _,
             messages,
+            changes,
             expectations,
             bounds,
         } = self.scenario;
@@ -143,6 +148,9 @@ impl Writer<'_> {
         for (index, message) in messages.iter().enumerate() {
             self.comment(&mut out, Part::Message(index));
             self.message(message).push_to(&mut out);
+        }
+        for timed in changes {
+            change::change_table(self.scenario, timed).push_to(&mut out);
         }
         for expectation in expectations {
             expect(expectation).push_to(&mut out);

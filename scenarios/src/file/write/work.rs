@@ -100,6 +100,13 @@ impl Writer<'_> {
             }
         }
         table.text("client", self.scenario.name(*client));
+        if self
+            .scenario
+            .client(*client)
+            .is_some_and(|it| it.load.is_some())
+        {
+            table.plain("borrow", true);
+        }
         let verb = VERBS.iter().find(|(_, name)| *name == function.name());
         table.text("do", verb.expect("files say what steps do").0);
         match (function, function.argument()) {

@@ -35,6 +35,7 @@ pub(super) fn write_down(
     let found = jumps::first_that_falls(&written, goal);
     let found = found.ok_or_else(|| match goal.is_over() {
         true => ShrinkError::Ended,
+        false if !scenario.changes.is_empty() => ShrinkError::NeedsTimedChange(goal.asked.label()),
         false => ShrinkError::NotWrittenDown(goal.asked.label()),
     })?;
     if is_calm(&found) {
@@ -52,6 +53,8 @@ fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>)
     written.loads.clear();
     // What they drew is among the faults of the run.
     written.nemeses.clear();
+    // So are the ends of lifted faults. Other changes refer to nodes and times that shrinking removes.
+    written.changes.clear();
     written.clients.iter_mut().for_each(|it| it.load = None);
     written.steps = operations
         .iter()
@@ -158,6 +161,7 @@ fn faults(scenario: &Scenario, run: &dyn Session) -> Vec<TimedFault> {
         .into_iter()
         .filter(|it| it.id.is_some() && it.by.is_none());
     let timed = begun.map(|fault| TimedFault {
+        keep_draws: false,
         at: fault.from.since(Instant::ZERO),
         until: fault.to.map(|to| to.since(Instant::ZERO)),
         faults: vec![fault.fault],

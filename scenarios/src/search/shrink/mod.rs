@@ -131,6 +131,12 @@ pub enum ShrinkError {
          file can't express"
     )]
     NotWrittenDown(String),
+    /// The violation depends on a `[[change]]`, which shrinking cannot keep.
+    #[error(
+        "the run violates {0}, but not without its `[[change]]` tables, which cannot be shrunk; apply settings from the \
+         start, and use `[[message]]` for the fates of messages"
+    )]
+    NeedsTimedChange(String),
 }
 
 fn names() -> String {

@@ -1,0 +1,270 @@
+//! Experiments: change one thing in a run, and compare the outcomes.
+//!
+//! Every branch of an experiment is a scenario file, a [`Variant`]. A [`Change`] edits the file's text and keeps its comments. The
+//! caller then replays the new variant to the moment of the change. A run depends only on its text and its seed, so a saved
+//! branch replays to the same digest.
+//!
+//! | change | edit |
+//! |---|---|
+//! | a setting, from the start | the field itself |
+//! | a setting, from now | a `[[change]]`; for steps, faults and loads that are still to come, the field itself |
+//! | inject a fault | a `[[fault]]` |
+//! | lift a fault | its `until`; a `[[change]]` if it has no table of its own |
+//! | hold, drop or deliver a message | a `[[change]]` |
+//! | an operation | a `[[step]]` |
+//!
+//! # The past does not change
+//!
+//! Except for [`Change::Set`], the new run repeats every event up to and including the current instant. What a file plans precedes
+//! the other events of its instant, so a change takes effect one nanosecond from now, or at time zero before the first step. A
+//! file cannot plan anything after its `duration`, so timed changes are refused while the cluster settles.
+
+mod faults;
+mod message;
+mod operation;
+mod save;
+mod settings;
+
+use std::sync::Arc;
+
+use seedbed_sim::{Fault, FaultId, Instant, NodeId, Seed, Span};
+use toml_edit::{DocumentMut, Item};
+
+pub use crate::session::comparison::compare;
+pub use operation::operation_examples;
+pub use seedbed_sim::MessageAction;
+
+use crate::file::model::{ChangeAction, TimedChange};
+use crate::file::write::change::change_table;
+use crate::file::write::text::Table;
+use crate::file::{self, Scenario, ScenarioErrors, edit};
+use crate::session::changes::describe_assignments;
+use crate::session::{self, Keep, Session};
+use crate::view::{View, Window};
+use crate::visible;
+
+/// A scenario's name, text and model. It is cheap to clone.
+#[derive(Clone, Debug)]
+pub struct Variant {
+    name: Arc<str>,
+    text: Arc<str>,
+    scenario: Arc<Scenario>,
+}
+
+/// One thing to change in a run.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub enum Change {
+    /// Applies assignments, `PATH=VALUE`, from the start of the run.
+    Set(Vec<String>),
+    /// Applies assignments from this moment on.
+    SetFromNow(Vec<String>),
+    /// Starts faults, which last until they are lifted.
+    Inject(Vec<Fault>),
+    /// Ends active faults.
+    Lift(Vec<FaultId>),
+    /// Acts on a message in flight.
+    Message {
+        /// Its index in [`View::in_flight`].
+        index: usize,
+        /// What to do with it.
+        action: MessageAction,
+    },
+    /// Starts an operation.
+    Operation {
+        /// A scripted client, or a client of a load.
+        client: NodeId,
+        /// Such as `get k` or `put k some value`; see [`operation_examples`].
+        command: String,
+    },
+}
+
+/// The result of a change.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Applied {
+    /// The scenario with the change.
+    pub variant: Variant,
+    /// The change in one line: `routing = leader`, `crash follower-1 at 20 ms`.
+    pub description: String,
+    /// Where to [seek](Session::seek_time) to see it in effect; `None` for [`Change::Set`].
+    pub at: Option<Instant>,
+}
+
+impl PartialEq for Variant {
+    fn eq(&self, other: &Self) -> bool {
+        self.name == other.name && self.text == other.text
+    }
+}
+
+impl Eq for Variant {}
+
+impl Variant {
+    /// Reads a scenario. `name` is its name in the catalog, or its file.
+    ///
+    /// # Errors
+    /// The same as for [`file::parse`].
+    pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioErrors> {
+        Ok(Self {
+            scenario: Arc::new(file::parse(name, text)?),
+            name: name.into(),
+            text: text.into(),
+        })
+    }
+
+    /// The name of the scenario that it derives from.
+    pub fn name(&self) -> &str {
+        &self.name
+    }
+
+    /// The scenario file, with all changes.
+    pub fn text(&self) -> &str {
+        &self.text
+    }
+
+    /// What the text says.
+    pub fn scenario(&self) -> &Scenario {
+        &self.scenario
+    }
+
+    /// A run of this variant, at its start.
+    pub fn open(&self, seed: Seed, keep: Keep) -> Box<dyn Session> {
+        session::open(&self.name, self.scenario().clone(), seed, keep)
+    }
+
+    /// Derives a variant with one more change. `run` is a run of this variant, at the moment of the change.
+    ///
+    /// # Errors
+    /// Why the change is not possible, in one line.
+    pub fn apply(&self, change: &Change, run: &dyn Session) -> Result<Applied, String> {
+        let point = || BranchPoint::new(self, run);
+        match change {
+            Change::Set(assignments) => Ok(Applied {
+                variant: self.edit(assignments)?,
+                description: describe_assignments(assignments),
+                at: None,
+            }),
+            Change::SetFromNow(assignments) => point()?.set(assignments),
+            Change::Inject(faults) => point()?.inject(faults),
+            Change::Lift(ids) => point()?.lift(ids),
+            Change::Message { index, action } => {
+                let messages = plain_view(run).in_flight;
+                point()?.intercept(&messages, *index, *action)
+            }
+            Change::Operation { client, command } => point()?.invoke(*client, command),
+        }
+    }
+
+    fn edit(&self, assignments: &[String]) -> Result<Self, String> {
+        if assignments.is_empty() {
+            return Ok(self.clone());
+        }
+        let (text, scenario) =
+            edit::apply(&self.name, &self.text, assignments).map_err(|it| it.summary())?;
+        Ok(Self {
+            name: Arc::clone(&self.name),
+            text: text.into(),
+            scenario: Arc::new(scenario),
+        })
+    }
+
+    /// Adds tables to the array of tables named `array`.
+    fn append(&self, array: &str, tables: Vec<Table>) -> Result<Self, String> {
+        if tables.is_empty() {
+            return Ok(self.clone());
+        }
+        let mut text = self.text.to_string();
+        // TOML does not let `[[fault]]` extend `fault = [{ … }]`.
+        if let Ok(mut document) = text.parse::<DocumentMut>()
+            && document.get(array).is_some_and(Item::is_array)
+        {
+            if let Some(Ok(existing)) = document.remove(array).map(Item::into_array_of_tables) {
+                document.insert(array, Item::ArrayOfTables(existing));
+            }
+            text = document.to_string();
+        }
+        let mut added = String::new();
+        tables
+            .into_iter()
+            .for_each(|table| table.push_to(&mut added));
+        self.with_text(&format!("{}\n\n{added}", text.trim_end()))
+    }
+
+    fn with_text(&self, text: &str) -> Result<Self, String> {
+        Self::parse(&self.name, text).map_err(|errors| edit::EditError::Invalid(errors).summary())
+    }
+}
+
+/// The moment at which a timed change takes effect.
+struct BranchPoint<'a> {
+    variant: &'a Variant,
+    /// The run, after every event that precedes the change.
+    run: Box<dyn Session>,
+    view: View,
+    /// The time of the change, since the start of the run.
+    at: Span,
+}
+
+impl<'a> BranchPoint<'a> {
+    fn new(variant: &'a Variant, run: &dyn Session) -> Result<Self, String> {
+        let mut run = run.fork();
+        let mut at = Span::ZERO;
+        if run.position() > 0 {
+            run.run_until(run.now());
+            at = run.now().since(Instant::ZERO) + Span::from_nanos(1);
+        }
+        let duration = variant.scenario.duration;
+        if at >= duration {
+            return Err(format!(
+                "the scenario ended at {duration}; go back before that, or set a longer `duration`"
+            ));
+        }
+        if run.is_over() {
+            return Err("the run is over; go back first".to_owned());
+        }
+        let view = plain_view(&*run);
+        Ok(Self {
+            variant,
+            run,
+            view,
+            at,
+        })
+    }
+
+    fn instant(&self) -> Instant {
+        Instant::ZERO + self.at
+    }
+
+    fn change_table(&self, action: ChangeAction) -> Table {
+        change_table(
+            self.variant.scenario(),
+            &TimedChange {
+                at: self.at,
+                action,
+            },
+        )
+    }
+
+    /// The description is `what`, the time, and the `remark` if there is one.
+    fn applied(&self, variant: Variant, what: &str, remark: Option<String>) -> Applied {
+        let remark = remark.map(|it| format!(" ({it})")).unwrap_or_default();
+        let time = self.view.now.since(Instant::ZERO);
+        Applied {
+            variant,
+            description: visible::line(&format!("{what} at {time}{remark}")).to_string(),
+            at: Some(self.instant()),
+        }
+    }
+}
+
+fn plain_view(run: &dyn Session) -> View {
+    run.view(Window::plain(run.now(), run.now()))
+}
+
+/// Up to three items, or the first two and how many more there are.
+fn short_list(items: &[String]) -> String {
+    match items {
+        [first, second, rest @ ..] if rest.len() > 1 => {
+            format!("{first}, {second} and {} more", rest.len())
+        }
+        _ => items.join(", "),
+    }
+}

@@ -1,0 +1,152 @@
+//! Saves a variant as a scenario file that passes at its seed.
+
+use toml_edit::DocumentMut;
+
+use super::Variant;
+use crate::bounds::{Bound, Subject};
+use crate::file::model::ExpectedVerdict;
+use crate::file::write::bound::limit;
+use crate::file::write::text::comment;
+use crate::report::{Report, replay_command};
+use crate::session::Session;
+use crate::visible;
+
+/// How the first and the last line of a header begin.
+const HEADER_START: &str = "# Saved from ";
+const HEADER_END: &str = "# Replay: ";
+/// How a change in a header begins.
+const BULLET: &str = "#   - ";
+
+impl Variant {
+    /// [`to_file_named`](Self::to_file_named), with `FILE` in place of the file's name.
+    pub fn to_file(&self, finished: &dyn Session, changes: &[String]) -> String {
+        self.to_file_named("FILE", finished, changes)
+    }
+
+    /// The text to save as `path`. `finished` is a finished run of this variant, and `changes` describe what led to it.
+    ///
+    /// A header lists the changes, the seed, the digest and the replay command. Expectations that the run does not meet are
+    /// updated to its outcome, or removed if it has none. Suggestions that fail or change nothing are removed.
+    pub fn to_file_named(&self, path: &str, finished: &dyn Session, changes: &[String]) -> String {
+        let report = finished.outcome();
+        let mut saved = self.clone();
+        for edits in [
+            self.suggestion_edits(),
+            self.expectation_edits(finished, &report),
+        ] {
+            // The run must be saved even if its file cannot be tidied, for example because it would exceed a limit.
+            saved = saved.edit(&edits).unwrap_or(saved);
+        }
+        let (old_header, body) = split_header(saved.text());
+        let mut lines: Vec<String> = old_header
+            .lines()
+            .filter(|it| it.starts_with(BULLET))
+            .map(str::to_owned)
+            .collect();
+        lines.extend(
+            changes
+                .iter()
+                .map(|it| format!("{BULLET}{}", visible::line(it))),
+        );
+        let ending = if lines.is_empty() {
+            "."
+        } else {
+            ", with these changes:"
+        };
+        lines.insert(
+            0,
+            format!("{HEADER_START}{}{ending}", visible::line(&self.name)),
+        );
+        let mut header = lines.join("\n") + "\n";
+        let Report { seed, digest, .. } = report;
+        comment(
+            &mut header,
+            &format!(
+                "Seed {seed}, digest {digest}. The expectations are those that this seed meets."
+            ),
+        );
+        let command = replay_command(path, seed).replacen("explore", "run", 1);
+        format!("{header}{HEADER_END}{}\n\n{body}", visible::line(&command))
+    }
+
+    /// The last table comes first, so that a removal does not renumber the others.
+    fn suggestion_edits(&self) -> Vec<String> {
+        let applies = |set: &[String]| self.edit(set).is_ok_and(|it| it.scenario != self.scenario);
+        let suggestions = self.scenario.suggestions.iter().enumerate().rev();
+        suggestions
+            .filter(|(_, it)| !applies(&it.set))
+            .map(|(index, _)| format!("suggestion.{}=", index + 1))
+            .collect()
+    }
+
+    /// The last table comes first, as above.
+    fn expectation_edits(&self, finished: &dyn Session, report: &Report) -> Vec<String> {
+        let document: DocumentMut = self.text.parse().unwrap_or_default();
+        // The file mixes checks and bounds. The report lists the checks first.
+        let (of_checks, of_bounds) = report
+            .expectations
+            .split_at(self.scenario.expectations.len());
+        let mut checks = self.scenario.expectations.iter().zip(of_checks);
+        let mut bounds = self.scenario.bounds.iter().zip(of_bounds);
+        let mut edits = Vec::new();
+        for (index, table) in (0..)
+            .map_while(|index: usize| document.get("expect")?.get(index))
+            .enumerate()
+        {
+            let update = if table.get("measure").is_some() {
+                match bounds.next() {
+                    Some((_, outcome)) if outcome.met == Some(true) => continue,
+                    next => next.and_then(|(bound, _)| widen(bound, finished)),
+                }
+            } else {
+                match checks
+                    .next()
+                    .map(|(check, outcome)| (check.verdict, outcome.met))
+                {
+                    Some((_, Some(true))) => continue,
+                    Some((ExpectedVerdict::Holds, Some(false))) => {
+                        Some(".verdict=violated".to_owned())
+                    }
+                    Some((ExpectedVerdict::Violated, Some(false))) => {
+                        Some(".verdict=holds".to_owned())
+                    }
+                    _ => None,
+                }
+            };
+            edits.push(format!(
+                "expect.{}{}",
+                index + 1,
+                update.as_deref().unwrap_or("=")
+            ));
+        }
+        edits.reverse();
+        edits
+    }
+}
+
+/// The end of an assignment that moves the exceeded limit of a bound to the measured value; `None` if there is no value.
+fn widen(bound: &Bound, finished: &dyn Session) -> Option<String> {
+    let measure = |subject| finished.measure(&[(bound.entry(), subject)]).ok()?[0];
+    let mut value = measure(bound.subject.clone())?;
+    if let Some(other) = &bound.times_that_of {
+        let divisor = measure(Subject::Replica(other.clone()))?;
+        let thousandths = (u128::from(value) * 1_000).checked_div(divisor.into())?;
+        value = thousandths.try_into().ok()?;
+    }
+    let is_below = bound.at_least.is_some_and(|least| value < least);
+    let field = if is_below { "at_least" } else { "at_most" };
+    Some(format!(".{field}={}", limit(bound, value)))
+}
+
+/// The header of an earlier save, whose digest no longer holds, and the rest of the text.
+fn split_header(text: &str) -> (&str, &str) {
+    let text = text.trim_start_matches('\u{feff}');
+    if text.starts_with(HEADER_START)
+        && let Some((header, rest)) = text.split_once(HEADER_END)
+        && header.lines().all(|line| line.starts_with('#'))
+        && let Some((_, body)) = rest.split_once('\n')
+    {
+        return (header, body.trim_start());
+    }
+    ("", text)
+}

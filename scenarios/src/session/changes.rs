@@ -1,0 +1,256 @@
+//! Performs a scenario's timed changes. Each leaves a note in the trace that says what it did.
+
+use seedbed_sim::{
+    Datum, Direction, EventId, Fault, FaultId, Instant, Kind, MessageAction, NodeId, Observer,
+    TraceLevel,
+};
+
+use super::core::Core;
+use super::event_text;
+use super::faults::FaultEntry;
+use super::plan::Plan;
+use super::protocol::{Hosted, node_specs};
+use crate::families::{External, OnNodes};
+use crate::file::model::{ChangeAction, FaultSelector, MessageSelector, Scenario};
+
+/// What a run remembers of its changes.
+#[derive(Clone, Debug, Default)]
+pub(super) struct ChangeLog {
+    /// Clients that restart once their open operation has ended.
+    pub(super) draining: Vec<NodeId>,
+    /// A warning for each change that found nothing to act on.
+    pub(super) warnings: Vec<String>,
+}
+
+impl<P: Hosted> Core<P> {
+    /// Performs the change with this index. For a `lift`, returns the fault that the caller must lift.
+    #[cold]
+    pub(super) fn change(
+        &mut self,
+        plan: &Plan,
+        index: usize,
+        observer: &mut impl Observer<P>,
+    ) -> Option<FaultId> {
+        let missing = match &plan.scenario.changes[index].action {
+            ChangeAction::Set { assignments, .. } => {
+                self.annotate(
+                    plan,
+                    NodeId(0),
+                    &describe_assignments(assignments),
+                    observer,
+                );
+                self.reconfigure(plan, index, observer);
+                return None;
+            }
+            ChangeAction::Lift(selector) => match find_fault(&self.lifecycle.faults, selector) {
+                Some(id) => return Some(id),
+                None => "no such fault is active",
+            },
+            ChangeAction::Message(selector, action) => {
+                if self.intercept(plan, selector, *action, observer) {
+                    return None;
+                }
+                "no such message is in flight"
+            }
+        };
+        let now = self.world.now();
+        self.annotate(plan, NodeId(0), missing, observer);
+        self.changes
+            .warnings
+            .push(format!("the change at {now} has no effect: {missing}"));
+        None
+    }
+
+    fn reconfigure(&mut self, plan: &Plan, index: usize, observer: &mut impl Observer<P>) {
+        let old = plan.scenario.configuration_after(index);
+        let new = plan.scenario.configuration_after(index + 1);
+        if old.network != new.network {
+            self.world.set_network(new.network.clone());
+        }
+        for (id, spec) in new.node_ids().zip(node_specs(new, self.planted)) {
+            self.world.set_node_spec(id, spec);
+        }
+        for id in reconfigured_nodes(old, new) {
+            let client = new.client_index(id);
+            if !client.is_some_and(|it| self.lifecycle.driver.is_busy(it)) {
+                self.restart(plan, id, observer);
+            } else if !self.changes.draining.contains(&id) {
+                self.changes.draining.push(id);
+            }
+        }
+    }
+
+    /// Restarts the draining clients whose operations have ended.
+    #[cold]
+    pub(super) fn restart_drained(&mut self, plan: &Plan, observer: &mut impl Observer<P>) {
+        for id in std::mem::take(&mut self.changes.draining) {
+            let client = plan.scenario.client_index(id).expect("only clients drain");
+            if self.lifecycle.driver.is_busy(client) {
+                self.changes.draining.push(id);
+            } else {
+                self.restart(plan, id, observer);
+            }
+        }
+    }
+
+    /// A node that is down needs no restart: it reads its configuration when it boots.
+    fn restart(&mut self, plan: &Plan, id: NodeId, observer: &mut impl Observer<P>) {
+        if self.world.process(id).is_some() {
+            let text = format!(
+                "{} restarts with its new configuration",
+                plan.names[id.index()]
+            );
+            let cause = self.annotate(plan, id, &text, observer);
+            self.world.restart_process(id, cause, observer);
+        }
+    }
+
+    /// Returns whether there is such a message.
+    fn intercept(
+        &mut self,
+        plan: &Plan,
+        selector: &MessageSelector,
+        action: MessageAction,
+        observer: &mut impl Observer<P>,
+    ) -> bool {
+        let MessageSelector {
+            from,
+            to,
+            kind,
+            number,
+        } = *selector;
+        let found = self
+            .world
+            .in_flight()
+            .iter()
+            .filter(|it| (it.from, it.to, it.message.kind()) == (from, to, kind))
+            .nth(number as usize - 1)
+            .filter(|it| it.arrives_at != Instant::NEVER || action == MessageAction::Drop)
+            .map(|it| (it.sent_by, it.arrives_at));
+        if let Some((sent_by, arrives_at)) = found {
+            let text = describe_interception(&plan.scenario, selector, action);
+            self.annotate(plan, to, &text, observer);
+            self.world.intercept(sent_by, arrives_at, action, observer);
+        }
+        found.is_some()
+    }
+
+    fn annotate(
+        &mut self,
+        plan: &Plan,
+        node: NodeId,
+        text: &str,
+        observer: &mut impl Observer<P>,
+    ) -> EventId {
+        let event = self.world.annotate(node, Kind("change"), observer);
+        if plan.trace == TraceLevel::Full {
+            self.notes.push((event, text.into()));
+        }
+        event
+    }
+}
+
+fn find_fault(entries: &[FaultEntry], selector: &FaultSelector) -> Option<FaultId> {
+    // A partition has one name in files and three in traces.
+    let group = |name| match name {
+        "partition-shape" | "unreachable" => "partition",
+        other => other,
+    };
+    let matches = |entry: &&FaultEntry| {
+        let nodes = entry.fault.nodes();
+        let is_reversed = entry.fault.link().is_some_and(|link| {
+            link.direction == Direction::OneWay && selector.nodes == [link.to, link.from]
+        });
+        group(entry.fault.name()) == group(selector.kind)
+            && selector
+                .since
+                .is_none_or(|it| Instant::ZERO + it == entry.from)
+            && selector.nodes.iter().all(|id| nodes.contains(id))
+            && !is_reversed
+    };
+    entries.iter().filter(|it| it.active).find(matches)?.id
+}
+
+/// The nodes whose process must restart to go from one configuration to another.
+pub(crate) fn reconfigured_nodes(old: &Scenario, new: &Scenario) -> Vec<NodeId> {
+    // Some protocols give every node the clients' timeout, but only clients use it.
+    let timeout_differs = old.cluster.client_timeout != new.cluster.client_timeout;
+    let mut new = new.clone();
+    new.cluster.client_timeout = old.cluster.client_timeout;
+    let same = old
+        .cluster
+        .protocol
+        .on_nodes(SameConfigs { old, new: &new });
+    old.node_ids()
+        .filter(|id| !same[id.index()] || (timeout_differs && old.client(*id).is_some()))
+        .collect()
+}
+
+/// Says for each node whether two scenarios configure it alike.
+struct SameConfigs<'a> {
+    old: &'a Scenario,
+    new: &'a Scenario,
+}
+
+impl OnNodes for SameConfigs<'_> {
+    type Output = Vec<bool>;
+
+    fn call<P: Hosted>(self) -> Vec<bool> {
+        let old = P::configs(self.old, P::Planted::default());
+        let new = P::configs(self.new, P::Planted::default());
+        old.iter()
+            .zip(&new)
+            .map(|(a, b)| P::is_same_config(a, b))
+            .collect()
+    }
+
+    fn call_external(self, _: &External) -> Vec<bool> {
+        vec![false; self.old.node_count()]
+    }
+}
+
+/// `routing = leader, remove fault.2`.
+pub(crate) fn describe_assignments(assignments: &[String]) -> String {
+    let describe = |assignment: &String| {
+        let (path, value) = assignment.split_once('=').unwrap_or((assignment, ""));
+        let (path, value) = (path.trim(), value.trim());
+        match path.strip_suffix('+') {
+            Some(path) => format!("add {} {value}", path.trim()),
+            None if value.is_empty() => format!("remove {path}"),
+            None => format!("{path} = {value}"),
+        }
+    };
+    let text = assignments
+        .iter()
+        .map(describe)
+        .collect::<Vec<_>>()
+        .join(", ");
+    crate::visible::line(&text).to_string()
+}
+
+/// `hold append from leader to follower-1 for 50 ms`.
+pub(crate) fn describe_interception(
+    scenario: &Scenario,
+    selector: &MessageSelector,
+    action: MessageAction,
+) -> String {
+    let (from, to) = (scenario.name(selector.from), scenario.name(selector.to));
+    let message = format!("{} from {from} to {to}", selector.kind.0);
+    match action {
+        MessageAction::Hold(by) => format!("hold {message} for {by}"),
+        MessageAction::Drop => format!("drop {message}"),
+        MessageAction::DeliverNow => format!("deliver {message}"),
+    }
+}
+
+/// `crash follower-1`, for each fault.
+pub(crate) fn describe_faults(scenario: &Scenario, faults: &[Fault]) -> Vec<String> {
+    let names: Vec<String> = scenario
+        .node_ids()
+        .map(|id| scenario.name(id).to_owned())
+        .collect();
+    faults
+        .iter()
+        .map(|it| event_text::fault(it, &names))
+        .collect()
+}

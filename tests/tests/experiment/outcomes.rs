@@ -1,0 +1,159 @@
+//! Saving, comparing and hosting branches.
+
+use seedbed_scenarios::experiment::{Change, compare};
+use seedbed_scenarios::search::shrink::{Lab, OneByOne, ShrinkError, shrink};
+use seedbed_scenarios::session;
+use seedbed_scenarios::session::host::{Host, Hosted, Staged, stage};
+use seedbed_scenarios::view::{PairView, Trend};
+use seedbed_sim::{Instant, Seed};
+
+use super::{Branch, from_now, small, strings};
+
+fn set(assignment: &str) -> Change {
+    Change::Set(strings(&[assignment]))
+}
+
+/// Saves a branch, and asserts that the file passes with the same digest.
+fn save(branch: Branch) -> Branch {
+    let Branch {
+        variant,
+        run,
+        description,
+    } = branch.finished();
+    let saved = Branch::of_text(&variant.to_file_named("my run.toml", &*run, &[description]));
+    let report = saved.run.outcome();
+    assert_eq!(report.exit_status(), 0, "{}", saved.variant.text());
+    assert_eq!(report.digest, run.outcome().digest);
+    assert!(saved.variant.text().contains(&report.digest));
+    saved
+}
+
+#[test]
+fn a_saved_branch_expects_what_it_does() {
+    let start = Branch::of("ddia/5-3");
+    let saved = save(start.change(&set("routing=leader")));
+    let (old, new) = (start.variant.scenario(), saved.variant.scenario());
+    assert_eq!(new.expectations.len(), old.expectations.len());
+    assert!(new.suggestions.len() < old.suggestions.len());
+
+    let again = save(saved.at(11).change(&from_now(&["routing=any-follower"])));
+    for once in [
+        "- routing = leader",
+        "- routing = any-follower",
+        "digest",
+        "seedbed run 'my run.toml' --seed 1",
+        "# the page reloads",
+    ] {
+        assert_eq!(again.variant.text().matches(once).count(), 1, "{once}");
+    }
+}
+
+#[test]
+fn saving_moves_the_exceeded_limits_and_drops_what_cannot_be_measured() {
+    let saved = save(small(
+        "expect = [
+            { measure = 'latency-max', operation = 'delete', at_most = '1s' },
+            { measure = 'latency-max', at_least = '1ms', at_most = '2ms' },
+            { check = 'durability', verdict = 'violated' },
+            { measure = 'sent-bytes', node = 'leader', at_least = 900.0, times_that_of = 'follower-1' },
+        ]",
+    ));
+    let scenario = saved.variant.scenario();
+    assert_eq!((scenario.bounds.len(), scenario.expectations.len()), (2, 1));
+    assert_eq!(scenario.bounds[0].at_least, Some(1_000_000));
+}
+
+fn trends(rows: &[PairView]) -> Vec<Trend> {
+    rows.iter().map(|it| it.trend).collect()
+}
+
+#[test]
+fn a_comparison_leads_with_what_the_change_repaired() {
+    let left = Branch::of("ddia/5-3").finished();
+    let right = left.change(&set("routing=leader")).finished();
+    let view = compare(&*left.run, &*right.run);
+    assert_eq!(view.guarantees[0].trend, Trend::Better);
+    assert_eq!(
+        compare(&*right.run, &*left.run).guarantees[0].trend,
+        Trend::Worse
+    );
+    let stale = view
+        .measures
+        .iter()
+        .find(|it| it.label == "stale reads")
+        .unwrap();
+    assert_eq!(
+        (&*stale.left, &*stale.right, stale.trend),
+        ("1", "0", Trend::Better)
+    );
+    assert_eq!(
+        view.first_difference.unwrap().at,
+        left.run.operations()[1].invoked_at
+    );
+    assert_eq!(
+        view.events.iter().position(|it| it.trend != Trend::Same),
+        Some(3)
+    );
+    assert_eq!(
+        trends(&view.operations),
+        [Trend::Same, Trend::Different, Trend::Same]
+    );
+    assert_eq!(compare(&*left.run, &*left.run).first_difference, None);
+}
+
+#[test]
+fn a_comparison_finds_an_added_operation_and_a_changed_value() {
+    let left = Branch::of("ddia/5-3").at(500);
+    let added = left.change(&left.operation("get 55555")).finished();
+    let reworded = left.change(&set("step.1.value=Sounds fine!")).finished();
+    let left = left.finished();
+    let rows = compare(&*left.run, &*added.run).operations;
+    assert_eq!(
+        trends(&rows),
+        [Trend::Same, Trend::Same, Trend::Different, Trend::Same]
+    );
+    let view = compare(&*left.run, &*reworded.run);
+    assert_eq!(view.first_difference.unwrap().at, Instant::from_millis(10));
+    assert_eq!(view.events[3].trend, Trend::Different);
+}
+
+#[test]
+fn shrinking_drops_a_needless_change_and_refuses_a_necessary_one() {
+    let shrunk = |branch: Branch| {
+        let open = |scenario, seed, keep| session::open("", scenario, seed, keep);
+        let lab = Lab::new(&open, &OneByOne);
+        shrink(
+            "",
+            branch.variant.scenario(),
+            Seed(1),
+            Some("read-your-writes"),
+            &lab,
+        )
+    };
+    let start = Branch::of("ddia/5-3").at(500);
+    let needless = shrunk(start.change(&from_now(&["routing=leader"]))).unwrap();
+    assert_eq!(needless.scenario.changes, []);
+    let fast = start
+        .change(&Change::Set(strings(&["link=", "network.delay=1ms"])))
+        .at(8);
+    let slow = from_now(&[
+        "link.leader.follower-1.delay=90ms",
+        "link.leader.follower-2.delay=90ms",
+    ]);
+    assert!(matches!(
+        shrunk(fast.change(&slow)),
+        Err(ShrinkError::NeedsTimedChange(_))
+    ));
+}
+
+#[test]
+fn another_host_refuses_timed_changes() {
+    struct Idle;
+    impl Host for Idle {
+        type Outcome = ();
+        fn host<P: Hosted>(self, _: Staged<P>) {}
+    }
+    let branch = small("").at(50).change(&from_now(&["heartbeat=10ms"]));
+    let refusal = stage("", branch.variant.scenario().clone(), Seed(1), Idle).unwrap_err();
+    assert!(refusal.contains("[[change]]"));
+}
