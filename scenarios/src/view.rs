@@ -6,6 +6,7 @@ mod cluster;
 mod columns;
 mod comparison;
 mod diagram;
+mod incidents;
 mod leaders;
 mod section;
 mod settings;
@@ -25,6 +26,7 @@ pub use diagram::{
     ArrowView, AxisPoint, BandKind, BandView, CausalityView, Delivery, DiagramQuery, DiagramView,
     Emphasis, MessageKind, OperationBarView, TimeAxis,
 };
+pub use incidents::{ExplanationView, IncidentKind, IncidentView, StatementView};
 pub use leaders::ReignView;
 pub use section::{MarkView, PlacesView, SectionView, Shown};
 pub use settings::{SettingView, ValueView};

@@ -144,8 +144,7 @@ impl Failover {
 /// The failovers of a run, by their epochs. The first leader is none, and neither is who leads until somebody first could
 /// acknowledge a write. O(operations), as long as what is lost is little. `parked` is what replicas have kept of what they cut off.
 pub fn failovers(history: &History, reigns: &[Reign], parked: &[Parked]) -> Vec<Failover> {
-    let mut reigns: Vec<&Reign> = reigns.iter().collect();
-    reigns.sort_by_key(|reign| (reign.epoch, reign.from));
+    let reigns = by_epoch(reigns);
     let first = reigns.iter().position(|reign| reign.able_at.is_some());
     let later = first.map_or(reigns.len(), |first| first + 1);
     if later >= reigns.len() {
@@ -200,6 +199,29 @@ pub fn failovers(history: &History, reigns: &[Reign], parked: &[Parked]) -> Vec<
         }
     }
     found
+}
+
+/// Reigns in the order of their epochs.
+pub fn by_epoch(reigns: &[Reign]) -> Vec<&Reign> {
+    let mut reigns: Vec<&Reign> = reigns.iter().collect();
+    reigns.sort_by_key(|reign| (reign.epoch, reign.from));
+    reigns
+}
+
+/// If a failover lost this acknowledged update: the reign that acknowledged it, and the one that began without it. `reigns` are
+/// sorted [by epoch](by_epoch).
+pub fn lost_between<'a>(
+    reigns: &[&'a Reign],
+    update: &Operation,
+) -> Option<(&'a Reign, &'a Reign)> {
+    if !update.is_update() || !update.is_ok() {
+        return None;
+    }
+    let (acknowledged_in, _, index) = acknowledgement(reigns, update)?;
+    Some((
+        reigns[acknowledged_in],
+        reigns[lost_with(reigns, acknowledged_in, index)?],
+    ))
 }
 
 /// For how long an earlier leader went on leading beside this one.

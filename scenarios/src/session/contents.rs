@@ -60,7 +60,7 @@ pub(super) fn final_state(
 }
 
 /// The keys that a replica is there for, as far as the scenario's partitions say.
-fn keys_of(scenario: &Scenario, replica: NodeId) -> KeyRange {
+pub(super) fn keys_of(scenario: &Scenario, replica: NodeId) -> KeyRange {
     let partitions = &scenario.cluster.partitions;
     let own = partitions
         .iter()

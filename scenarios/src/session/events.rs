@@ -12,14 +12,25 @@ use crate::trace::{Ending, TraceEvent, What};
 /// All events that are kept, in order.
 pub(super) fn events<P: Hosted>(core: &Core<P>) -> impl Iterator<Item = TraceEvent> + '_ {
     let trace = core.world.trace();
-    trace.records(EventId(1)).map(|(event, record)| TraceEvent {
+    trace
+        .records(EventId(1))
+        .map(|(event, record)| trace_event(core, event, record))
+}
+
+/// One record as an event.
+pub(super) fn trace_event<P: Hosted>(
+    core: &Core<P>,
+    event: EventId,
+    record: &Record,
+) -> TraceEvent {
+    TraceEvent {
         event,
         at: record.at,
         cause: record.cause,
         node: record.node,
-        about: trace.kind_of(record).0,
+        about: core.world.trace().kind_of(record).0,
         what: what(core, event, record),
-    })
+    }
 }
 
 fn what<P: Hosted>(core: &Core<P>, event: EventId, record: &Record) -> What {

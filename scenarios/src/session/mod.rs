@@ -16,8 +16,10 @@ mod driver;
 mod engine_events;
 mod event_text;
 mod events;
+pub(crate) mod evidence;
 mod faults;
 pub mod host;
+mod incidents;
 mod insides;
 mod judgement;
 mod lag;
@@ -46,6 +48,7 @@ use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Seed, T
 
 pub(crate) use self::driver::first_key;
 use self::host::Hosted;
+pub(crate) use self::incidents::checker_name;
 use crate::bounds::{MeasureEntry, Subject};
 use crate::families::{External, OnNodes, Planted};
 use crate::file::model::Scenario;
@@ -54,8 +57,8 @@ use crate::nemesis::Kind;
 use crate::report::Report;
 use crate::trace::TraceEvent;
 use crate::view::{
-    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, LogLine, OperationView,
-    View, Window,
+    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, IncidentView, LogLine,
+    OperationView, View, Window,
 };
 
 /// What a person did to a run that the scenario did not.
@@ -170,6 +173,18 @@ pub trait Session: Send {
     /// The guarantees that fell so far: all anomalies in the order they were found and, once the run is over, what the
     /// final checks found, the first proof of each.
     fn findings(&self) -> Vec<Arc<AnomalyView>>;
+
+    /// What went wrong in a finished run, each at the moment it went wrong, sorted by event. Every [finding](Self::findings) is
+    /// covered by one. Empty unless the session was opened with [`Keep::Everything`]. It replays parts of the run, so keep the result.
+    fn incidents(&self) -> Vec<Arc<IncidentView>> {
+        Vec::new()
+    }
+
+    /// Random access to the run, for this crate's own analyses.
+    #[doc(hidden)]
+    fn evidence(&self) -> Option<&dyn evidence::Evidence> {
+        None
+    }
 
     /// The operations so far, in order of invocation.
     fn operations(&self) -> Vec<Operation>;

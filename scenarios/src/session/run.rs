@@ -9,6 +9,8 @@ use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, TraceLe
 
 use super::checkpoints::Checkpoints;
 use super::core::Core;
+use super::evidence::Evidence;
+use super::incidents::incidents;
 use super::lifecycle::Ending;
 use super::plan::Plan;
 use super::protocol::Hosted;
@@ -21,8 +23,8 @@ use crate::nemesis::{self, Kind};
 use crate::report::Report;
 use crate::trace::TraceEvent;
 use crate::view::{
-    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, LogLine, OperationView,
-    View, Window,
+    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, IncidentView, LogLine,
+    OperationView, View, Window,
 };
 
 /// What a person did, as which step and when.
@@ -270,6 +272,14 @@ impl<P: Hosted> Session for Run<P> {
 
     fn findings(&self) -> Vec<Arc<AnomalyView>> {
         judgement::findings(&self.plan, &self.core)
+    }
+
+    fn incidents(&self) -> Vec<Arc<IncidentView>> {
+        incidents(&self.plan.scenario, self)
+    }
+
+    fn evidence(&self) -> Option<&dyn Evidence> {
+        Some(&self.core)
     }
 
     fn operations(&self) -> Vec<Operation> {

@@ -223,7 +223,7 @@ pub(super) fn holds(at: Instant, replica: &str, key: &str, value: Option<&Value>
 }
 
 /// `the write of "a"`, `the delete`.
-pub(super) fn the_update(operation: &Operation) -> String {
+pub fn the_update(operation: &Operation) -> String {
     the_update_in(operation, &StoryFormat::new(Clock::Times, []))
 }
 

@@ -57,16 +57,16 @@ pub struct Availability {
 
 /// A time in which clients tried and got nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) struct Outage {
+pub struct Outage {
     /// When it began.
-    pub(crate) from: Instant,
+    pub from: Instant,
     /// When the last operation that got nothing ended, or somebody was served again.
-    pub(crate) to: Instant,
+    pub to: Instant,
 }
 
 impl Outage {
     /// How long it took.
-    pub(crate) fn length(&self) -> Span {
+    pub fn length(&self) -> Span {
         self.to.since(self.from)
     }
 }
@@ -81,7 +81,7 @@ pub fn availability(history: &History) -> Availability {
 }
 
 /// All outages of a history that is closed, in order. O(n log n).
-pub(crate) fn outages(history: &History) -> Vec<Outage> {
+pub fn outages(history: &History) -> Vec<Outage> {
     let patience = patience(history);
     let (mut served, mut hung, mut unserved) = (Vec::new(), Vec::new(), Vec::new());
     let mut answers = Vec::new();

@@ -23,8 +23,7 @@ mod loss;
 mod staleness;
 mod typing;
 
-pub use availability::{Availability, availability};
-pub(crate) use availability::{Outage, outages};
+pub use availability::{Availability, Outage, availability, outages};
 pub use divergence::{Divergence, divergence};
 pub use loss::{Loss, loss};
 pub(crate) use staleness::instant_of;

@@ -101,17 +101,17 @@ const OTHERS_OF_SERVICES: &[&[(&str, &str)]] = &[
 ];
 
 /// A scenario with another value of one setting.
-pub(super) struct Other {
+pub(crate) struct Other {
     /// The setting: `acknowledgement.commit`.
-    pub(super) setting: String,
+    pub(crate) setting: String,
     /// And its value, in TOML.
-    pub(super) value: &'static str,
-    pub(super) scenario: Scenario,
+    pub(crate) value: &'static str,
+    pub(crate) scenario: Scenario,
 }
 
 /// The scenario with other values of what decides what it promises: for each setting those that can be had, in the order in
 /// which they are worth telling.
-pub(super) fn others(scenario: &Scenario) -> Vec<Vec<Other>> {
+pub(crate) fn others(scenario: &Scenario) -> Vec<Vec<Other>> {
     let text = write(scenario);
     let known = Settings::of(&text);
     let other = |name: String, value: &'static str| {

@@ -2,7 +2,7 @@
 //!
 //! A sentence is told only if the run that it speaks of was made and violated the check no more.
 
-use seedbed_sim::{Instant, MessageFate, MessageSent, NodeId, ScheduledMessage, Span};
+use seedbed_sim::{Instant, MessageFate, MessageName, MessageSent, NodeId, ScheduledMessage, Span};
 use serde::Serialize;
 
 use super::design::{Other, others};
@@ -59,6 +59,19 @@ pub(super) fn explain(
     reasons.extend(told.of_nodes());
     reasons.extend(told.of_other_steps());
     reasons
+}
+
+/// The scenario with some messages delivered as soon as they are sent.
+pub(crate) fn delivered_at_once(scenario: &Scenario, messages: &[MessageName]) -> Scenario {
+    let mut changed = scenario.clone();
+    for &message in messages {
+        changed.messages.retain(|it| it.message != message);
+        let fate = MessageFate::Delay(AT_ONCE);
+        changed
+            .messages
+            .insert(0, ScheduledMessage { message, fate });
+    }
+    changed
 }
 
 fn witness<'a>(verdict: &VerdictReport, operations: &'a [Operation]) -> Vec<&'a Operation> {
@@ -168,13 +181,8 @@ impl Told<'_> {
             let before = late[..=index]
                 .iter()
                 .filter(|it| it.name.from == sent.name.from);
-            let mut soon = self.scenario.clone();
-            for message in before.map(|it| it.name) {
-                soon.messages.retain(|it| it.message != message);
-                let fate = MessageFate::Delay(AT_ONCE);
-                soon.messages.insert(0, ScheduledMessage { message, fate });
-            }
-            if self.holds(&soon) {
+            let names: Vec<MessageName> = before.map(|it| it.name).collect();
+            if self.holds(&delivered_at_once(self.scenario, &names)) {
                 return Some(self.in_flight(sent));
             }
         }
@@ -193,7 +201,7 @@ impl Told<'_> {
         }
     }
 
-    fn message(&self, name: &seedbed_sim::MessageName) -> String {
+    fn message(&self, name: &MessageName) -> String {
         let (from, to) = (self.name(name.from), self.name(name.to));
         let after = match name.after {
             Instant::ZERO => String::new(),

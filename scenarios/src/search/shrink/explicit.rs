@@ -29,7 +29,9 @@ pub(super) fn write_down(
     scenario: &Scenario,
     goal: &Goal<'_>,
 ) -> Result<(Scenario, Size), ShrinkError> {
-    let mut run = goal.lab.run(scenario, goal.seed, Keep::Messages);
+    let mut run = goal
+        .lab
+        .run_unless_ended(scenario, goal.seed, Keep::Messages)?;
     let written = steps_and_faults(scenario, run.as_mut(), goal);
     let before = size(&written.scenario);
     let found = jumps::first_that_falls(&written, goal);

@@ -4,11 +4,12 @@ use std::cell::Cell;
 
 use seedbed_sim::{NodeId, Seed, Span};
 
-use super::{Size, size, verdict_of};
+use super::{ShrinkError, Size, size, verdict_of};
 use crate::checkers::{self, JudgeKind, Terms};
 use crate::file::model::{Client, Routing, Scenario, Step, When};
 use crate::history::Function;
 use crate::report::Report;
+use crate::session::evidence::Evidence;
 use crate::session::{Keep, Session};
 use crate::view::Window;
 
@@ -36,6 +37,9 @@ pub trait Watch: Sync {
     /// A candidate is about to be run, on whichever thread.
     fn runs(&self) {}
 
+    /// A candidate has taken so many more steps.
+    fn stepped(&self, _count: u64) {}
+
     /// This is the size of the smallest scenario so far in which the check falls.
     fn found(&self, _smallest: Size) {}
 
@@ -52,7 +56,7 @@ struct Nobody;
 impl Watch for Nobody {}
 
 /// So many steps are taken before somebody may end a run.
-const STEPS_AT_ONCE: usize = 10_000;
+const STEPS_AT_ONCE: u64 = 10_000;
 
 /// Where candidates are run.
 pub struct Lab<'a> {
@@ -111,6 +115,20 @@ impl<'a> Lab<'a> {
         let mut run = (self.open)(scenario.clone(), seed, keep);
         run.run_to_end();
         run
+    }
+
+    /// The same for a run that may be long, so that the watcher can end it.
+    pub(super) fn run_unless_ended(
+        &self,
+        scenario: &Scenario,
+        seed: Seed,
+        keep: Keep,
+    ) -> Result<Box<dyn Session>, ShrinkError> {
+        self.count(1);
+        self.watch.runs();
+        let mut run = (self.open)(scenario.clone(), seed, keep);
+        advance(run.as_mut(), self.watch, &|_| false).ok_or(ShrinkError::Ended)?;
+        Ok(run)
     }
 
     pub(super) fn report(&self, scenario: &Scenario, seed: Seed) -> Report {
@@ -238,37 +256,26 @@ impl Trial<'_> {
             verdict_of(&outcome, &self.asked.label()).holds == Some(false)
         };
         if !self.asked.is_online() {
-            self.finish(run.as_mut())?;
+            advance(run.as_mut(), self.watch, &|_| false)?;
             return Some(falls(run.as_ref()));
         }
         // What such a check has seen it does not take back.
-        while run.run_to_anomaly() {
+        let finding_count = |run: &dyn Session| run.evidence().map(Evidence::finding_count);
+        loop {
+            let before = finding_count(run.as_ref());
+            advance(run.as_mut(), self.watch, &|run| {
+                finding_count(run) != before
+            })?;
             // A view of a run that is over tells all that fell, at length.
             if run.is_over() {
-                return Some(falls(run.as_ref()));
+                return Some(finding_count(run.as_ref()) != Some(0) && falls(run.as_ref()));
             }
-            let nothing = Window::plain(run.now(), run.now());
-            let anomalies = run.view(nothing).anomalies;
+            let anomalies = run.view(Window::plain(run.now(), run.now())).anomalies;
             if anomalies
                 .iter()
                 .any(|anomaly| anomaly.guarantee == self.asked.check)
             {
                 return Some(true);
-            }
-        }
-        Some(false)
-    }
-
-    /// Goes on to the end; `None` where somebody does not want to wait for it.
-    fn finish(&self, run: &mut dyn Session) -> Option<()> {
-        loop {
-            for _ in 0..STEPS_AT_ONCE {
-                if !run.step() {
-                    return Some(());
-                }
-            }
-            if self.watch.is_enough() {
-                return None;
             }
         }
     }
@@ -284,6 +291,26 @@ impl Trial<'_> {
         self.violates_by_all_seeds(scenario)
             && self.violates(&with_a_bystander(scenario), other) == Some(true)
     }
+}
+
+/// Steps a run until it is over or `is_done` holds; `None` if the watcher ends it first.
+fn advance(
+    run: &mut dyn Session,
+    watch: &dyn Watch,
+    is_done: &dyn Fn(&dyn Session) -> bool,
+) -> Option<()> {
+    let mut reported = run.position();
+    while run.step() && !is_done(run) {
+        if run.position().is_multiple_of(STEPS_AT_ONCE) {
+            watch.stepped(run.position() - reported);
+            reported = run.position();
+            if watch.is_enough() {
+                return None;
+            }
+        }
+    }
+    watch.stepped(run.position() - reported);
+    Some(())
 }
 
 /// The scenario, and a client that writes and reads a key of its own now and then.

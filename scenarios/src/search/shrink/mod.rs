@@ -60,11 +60,14 @@ use seedbed_sim::Seed;
 use crate::checkers::{self, Terms};
 use crate::file::model::{Expectation, ExpectedVerdict, Scenario};
 use crate::report::{Report, VerdictReport};
+use crate::session::Keep;
 
 pub use explain::Reason;
 pub use lab::{Hands, Lab, OneByOne, Open, Watch};
 pub use tell::ShrunkJson;
 
+pub(super) use design::others as other_designs;
+pub(super) use explain::delivered_at_once;
 use lab::Asked;
 
 /// What a scenario has of everything, for saying how much smaller it has become.
@@ -181,7 +184,9 @@ pub fn shrink(
             });
         }
     }
-    let report = lab.report(&scenario, seed);
+    let report = lab
+        .run_unless_ended(&scenario, seed, Keep::Digest)?
+        .outcome();
     let asked = choose(&scenario, &report, keep)?;
     // Nothing else needs to be judged from here on.
     scenario.bounds.clear();

@@ -1,0 +1,238 @@
+//! Why the cluster had two leaders, diverged, or stopped serving requests.
+
+use seedbed_sim::{Fault, Instant, NodeId};
+
+use super::narrative::{Narrative, elapsed, time};
+use super::propagation::{Propagation, delivery_behind, is_clock_fault, stops};
+use crate::checkers::story::{quote_or_nothing, the_update};
+use crate::session::evidence::{KeyHistory, Succession, ValueChange, shows};
+use crate::trace::{TraceEvent, What};
+
+impl Narrative<'_> {
+    pub(super) fn split_brain(&mut self) -> Option<()> {
+        let (run, victim) = (self.run, self.subject()?);
+        let Some(leaders) = run.answered_by_deposed(victim) else {
+            return if victim.is_update() {
+                self.conflict()
+            } else {
+                self.stale_read()
+            };
+        };
+        let (old, new) = (&leaders.old.leader, &leaders.new.leader);
+        let length = elapsed(leaders.new.from, leaders.old.to.unwrap_or(run.last.at));
+        self.because(
+            Some(run.promotion(leaders.new)),
+            format!("{new} became leader, but {old} did not step down for another {length}."),
+        );
+        let answer = run.answer(victim)?;
+        let (verb, harm) = if victim.is_update() {
+            ("acknowledge", "which was then lost")
+        } else {
+            ("answer", "with stale data")
+        };
+        let what = format!("{} by {}", the_update(victim), self.client(victim));
+        self.because(
+            Some(answer),
+            format!("{old} went on to {verb} {what}, {harm}."),
+        );
+        self.step(answer, format!("{old} {verb}s {what}"));
+        self.unnoticed_promotion(leaders, answer)
+    }
+
+    /// Explains why an old leader still led when it sent `answer`.
+    pub(super) fn unnoticed_promotion(
+        &mut self,
+        leaders: Succession<'_>,
+        answer: TraceEvent,
+    ) -> Option<()> {
+        let Succession { old, new } = leaders;
+        let promotion = self.run.promotion(new);
+        self.step(
+            promotion,
+            format!("{} becomes leader in epoch {}", new.leader, new.epoch),
+        );
+        self.mention_obstacles(promotion.node, answer.node, promotion.at, answer.at);
+        self.mention_faults(promotion.at, answer.at, &|it| {
+            is_clock_fault(&it.fault) && it.fault.nodes() == [answer.node]
+        });
+        self.step(
+            self.run.demotion(old)?,
+            format!("{} stops leading", old.leader),
+        );
+        Some(())
+    }
+
+    pub(super) fn divergence(&mut self) -> Option<()> {
+        let run = self.run;
+        let key = KeyHistory::of_divergence(run, self.subject())?;
+        let pair = key.differing()?;
+        let [a, b] = pair.map(|it| self.name(it));
+        let [value_a, value_b] = pair.map(|it| quote_or_nothing(key.latest(it)));
+        let last_changes = pair.map(|it| key.changes_at(it).next_back());
+        for node in pair {
+            for change in key.changes_at(node).rev().take(2) {
+                self.step_change(&key.key, change);
+            }
+        }
+        let moment = Some(run.event(self.incident.event));
+        let once_held = |node: NodeId, other: NodeId| {
+            key.changes_at(node)
+                .any(|it| it.after.as_ref() == key.latest(other))
+        };
+        let writes = pair.map(|node| {
+            run.history
+                .operations()
+                .rfind(|it| *it.key == key.key && shows(key.latest(node), it))
+        });
+        for write in writes.into_iter().flatten() {
+            self.step_invocation(write);
+        }
+        if once_held(pair[0], pair[1]) && once_held(pair[1], pair[0]) {
+            self.because(moment, format!(
+                "{a} and {b} applied two writes to {} in opposite orders, and each kept the one it applied last: {value_a} on {a}, {value_b} on {b}.",
+                key.key
+            ));
+        } else if let Some(newest) = writes.into_iter().flatten().max_by_key(|it| it.id) {
+            // The write to follow is one that the other replica never held.
+            let (write, node) = [(writes[0], 1), (writes[1], 0)]
+                .into_iter()
+                .filter_map(|(write, other)| Some((write?, other)))
+                .filter(|(_, other)| !once_held(pair[*other], pair[1 - other]))
+                .max_by_key(|(write, _)| write.id)
+                .map_or((newest, None), |(write, other)| (write, Some(pair[other])));
+            let spread = Propagation::follow(run, write, run.last.event)?;
+            return match node {
+                Some(node) => {
+                    self.never_applied(&spread, node);
+                    Some(())
+                }
+                None => self.removed(&spread, spread.key.removals(run, write).last()?),
+            };
+        } else {
+            let [full_a, full_b] = pair.map(|it| {
+                key.latest(it)
+                    .map_or("nothing".to_owned(), ToString::to_string)
+            });
+            let input = self.common_statement(&last_changes).unwrap_or_default();
+            self.because(moment, format!("{a} and {b} computed different values of {}{input}: {full_a} on {a}, {full_b} on {b}.", key.key));
+        }
+        for change in last_changes.into_iter().flatten() {
+            self.quote_notes(change.handler);
+        }
+        Some(())
+    }
+
+    /// ` from the execution of …`, if one statement caused all these changes.
+    fn common_statement(&mut self, changes: &[Option<&ValueChange>]) -> Option<String> {
+        let run = self.run;
+        let mut roots = changes
+            .iter()
+            .flatten()
+            .map(|it| run.ancestors(it.handler.event).last());
+        let root = roots.next()??;
+        let operation = run
+            .history
+            .operations()
+            .find(|it| it.invoked_by == root.event && it.executes())?;
+        self.step_invocation(operation);
+        let statement = operation.function.argument()?;
+        roots
+            .all(|it| it == Some(root))
+            .then(|| format!(" from the same statement, {statement}"))
+    }
+
+    pub(super) fn outage(&mut self) -> Option<()> {
+        let (run, request) = (self.run, self.subject()?);
+        self.step_invocation(request);
+        self.step_reply(request);
+        let failed = run.reply(request);
+        let served = run
+            .history
+            .operations()
+            .filter(|it| it.is_ok())
+            .map(|it| run.reply(it))
+            .filter(|it| it.at > self.incident.at)
+            .min_by_key(|it| it.event);
+        if let Some(served) = served {
+            self.step(served, format!("{} is served", self.name(served.node)));
+        }
+        let events = run.descendants(request);
+        if let Some(drop) = events
+            .iter()
+            .find(|it| matches!(it.what, What::Drop { .. }))
+        {
+            self.dropped(request, *drop);
+        } else {
+            let contacted: Vec<NodeId> = events
+                .iter()
+                .filter_map(|it| match it.what {
+                    What::Send { to, .. } if it.node == failed.node => Some(to),
+                    _ => None,
+                })
+                .collect();
+            contacted.first()?;
+            self.because(
+                Some(failed),
+                format!(
+                    "{} sent {} to {}, but it had not succeeded after {}.",
+                    self.client(request),
+                    the_update(request),
+                    self.names(&contacted),
+                    elapsed(request.invoked_at, failed.at)
+                ),
+            );
+        }
+        let end = served.map_or(run.last.at, |it| it.at).max(failed.at);
+        self.mention_faults(request.invoked_at, end, &|it| !is_clock_fault(&it.fault));
+        let reign = run
+            .evidence
+            .reigns()
+            .into_iter()
+            .flatten()
+            .rfind(|it| (self.incident.at..=end).contains(&it.from))?;
+        let promotion = run.promotion(reign);
+        self.because(
+            Some(promotion),
+            format!(
+                "{} became leader {} after the outage began.",
+                reign.leader,
+                elapsed(self.incident.at, reign.from)
+            ),
+        );
+        self.step(
+            promotion,
+            format!("{} becomes leader in epoch {}", reign.leader, reign.epoch),
+        );
+        Some(())
+    }
+
+    pub(super) fn failed_recovery(&mut self) -> Option<()> {
+        let run = self.run;
+        let halt = Some(run.event(self.incident.event))
+            .filter(|it| matches!(it.what, What::Halt { .. }))?;
+        let handler = run.event(halt.cause);
+        let trigger = match (handler.what, delivery_behind(run, handler)) {
+            (What::Boot { .. }, _) => " while recovering from its disk".to_owned(),
+            (_, Some(delivery)) => format!(
+                " on a message from {}",
+                self.name(run.event(delivery.cause).node)
+            ),
+            _ => String::new(),
+        };
+        self.because(
+            Some(halt),
+            format!(
+                "{} stopped itself at {}{trigger}, and was down at the end.",
+                self.name(halt.node),
+                time(halt.at)
+            ),
+        );
+        self.because(None, format!("As a result, {}.", self.incident.summary));
+        self.step_from_trace(handler);
+        self.mention_faults(Instant::ZERO, halt.at, &|it| {
+            stops(&it.fault, halt.node)
+                || matches!(&it.fault, Fault::Disk(disk) if disk.node == halt.node)
+        });
+        Some(())
+    }
+}

@@ -1,0 +1,348 @@
+//! Reruns with one change each, and what they show about an incident.
+
+use seedbed_sim::{EventId, Instant, Kind, MessageName, Seed};
+
+use super::narrative::{Narrative, plain, time};
+use super::{Progress, investigate};
+use crate::checkers::story::quote_or_nothing;
+use crate::file::model::Scenario;
+use crate::history::{History, Operation};
+use crate::nemesis;
+use crate::search::shrink::{delivered_at_once, other_designs};
+use crate::session::evidence::{Recording, includes, missed_update};
+use crate::session::{self, Keep, Session};
+use crate::trace::{TraceEvent, What};
+use crate::view::{ExplanationView, IncidentKind, IncidentView};
+
+const STAGE: &str = "rerunning with one change";
+const RUNS_MAX: u64 = 14;
+/// The steps of all reruns together. A longer run still gets three times its own length.
+const STEPS_MAX: u64 = 1_000_000;
+const STEPS_BETWEEN_REPORTS: u64 = 2_048;
+const FAULTS_MAX: usize = 3;
+
+/// The scenario with one change.
+struct Candidate {
+    /// The start of a sentence: `With routing = leader`.
+    condition: String,
+    scenario: Scenario,
+    /// Whether the reader expects it to help, so that it is worth saying if it does not.
+    is_suspect: bool,
+}
+
+/// What a rerun showed, as the rest of a sentence.
+enum Effect {
+    Prevented(String),
+    Persists(String),
+}
+
+struct Runner<'a> {
+    seed: Seed,
+    progress: Progress<'a>,
+    runs: u64,
+    steps_left: u64,
+}
+
+/// Replaces the counterfactuals of an explanation. If it is stopped, those found so far remain.
+pub fn confirm(
+    scenario: &Scenario,
+    seed: Seed,
+    finished: &dyn Session,
+    incident: &IncidentView,
+    explanation: &mut ExplanationView,
+    progress: Progress<'_>,
+) {
+    let statements = &mut explanation.counterfactuals;
+    statements.clear();
+    let Some(run) = Recording::new(scenario, finished) else {
+        return;
+    };
+    let mut runner = Runner {
+        seed,
+        progress,
+        runs: 0,
+        steps_left: STEPS_MAX.max(3 * finished.position()),
+    };
+    let Some(control) = runner.run(scenario, Keep::Digest) else {
+        return;
+    };
+    if control.digest() != finished.digest() {
+        statements.push(plain(
+            "The scenario alone does not reproduce this run, so no change was tested.".to_owned(),
+        ));
+        return;
+    }
+    let narrative = investigate(&run, incident);
+    let mut tried = vec![scenario.clone()];
+    let mut prevented_count = 0;
+    for alternatives in candidates(&narrative, seed) {
+        for candidate in alternatives {
+            if tried.contains(&candidate.scenario) {
+                continue;
+            }
+            let Some(rerun) = runner.run(&candidate.scenario, Keep::Everything) else {
+                return;
+            };
+            tried.push(candidate.scenario);
+            match effect(&narrative, rerun.as_ref()) {
+                Some(Effect::Prevented(result)) => {
+                    statements.insert(
+                        prevented_count,
+                        plain(format!("{}, {result}.", candidate.condition)),
+                    );
+                    prevented_count += 1;
+                    break;
+                }
+                Some(Effect::Persists(result)) if candidate.is_suspect => {
+                    statements.push(plain(format!("{}, {result}.", candidate.condition)));
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+impl Runner<'_> {
+    /// A finished run; `None` if the budget is spent or the caller stops it.
+    fn run(&mut self, scenario: &Scenario, keep: Keep) -> Option<Box<dyn Session>> {
+        if self.runs == RUNS_MAX || !(self.progress)(STAGE, self.runs) {
+            return None;
+        }
+        let mut run = session::open("rerun", scenario.clone(), self.seed, keep);
+        while run.step() {
+            self.steps_left = self.steps_left.checked_sub(1)?;
+            if self.steps_left.is_multiple_of(STEPS_BETWEEN_REPORTS)
+                && !(self.progress)(STAGE, self.runs)
+            {
+                return None;
+            }
+        }
+        self.runs += 1;
+        Some(run)
+    }
+}
+
+/// The changes to try, most relevant first. Of each inner list, only the first that helps is reported.
+fn candidates(narrative: &Narrative<'_>, seed: Seed) -> Vec<Vec<Candidate>> {
+    let scenario = narrative.run.scenario;
+    let mut single: Vec<Candidate> = Vec::new();
+    single.extend(
+        narrative
+            .late_message
+            .and_then(|send| without_delay(narrative, send)),
+    );
+    single.extend(without_faults(narrative, seed));
+    //SUGG
+    let mut all: Vec<Vec<Candidate>> = single.into_iter().map(|it| vec![it]).collect();
+    for values in other_designs(scenario) {
+        all.push(
+            values
+                .into_iter()
+                .map(|other| Candidate {
+                    condition: format!(
+                        "With {} = {}",
+                        other.setting,
+                        other.value.trim_matches('"')
+                    ),
+                    scenario: other.scenario,
+                    is_suspect: false,
+                })
+                .collect(),
+        );
+    }
+    all
+}
+
+/// Delivers a message at once, and with it those ahead of it on its link, which a connection would not let it overtake.
+fn without_delay(narrative: &Narrative<'_>, send: TraceEvent) -> Option<Candidate> {
+    let What::Send { to, .. } = send.what else {
+        return None;
+    };
+    let mut in_flight: Vec<(EventId, MessageName)> = Vec::new();
+    for event in narrative.run.between(EventId(1), send.event) {
+        match event.what {
+            What::Send {
+                to: receiver,
+                leaves_at,
+            } if (event.node, receiver) == (send.node, to) => {
+                let kind = Kind(event.about);
+                let twins = in_flight
+                    .iter()
+                    .rev()
+                    .take_while(|(_, it)| it.after == leaves_at)
+                    .filter(|(_, it)| it.kind == kind)
+                    .count();
+                in_flight.push((
+                    event.event,
+                    MessageName {
+                        from: send.node,
+                        to,
+                        kind,
+                        after: leaves_at,
+                        number: twins as u32 + 1,
+                    },
+                ));
+            }
+            What::Deliver { from, .. } | What::Drop { from, .. }
+                if (from, event.node) == (send.node, to) =>
+            {
+                in_flight.retain(|(sent, _)| *sent != event.cause);
+            }
+            _ => {}
+        }
+    }
+    let arrive = if in_flight.len() > 1 {
+        "and those ahead of it arrive"
+    } else {
+        "arrives"
+    };
+    let names: Vec<MessageName> = in_flight.iter().map(|(_, name)| *name).collect();
+    Some(Candidate {
+        condition: format!("If that message to {} {arrive} at once", narrative.name(to)),
+        scenario: delivered_at_once(narrative.run.scenario, &names),
+        // A schedule cannot overrule a cut or a pause, so a rerun without effect does not prove that the message was on time.
+        is_suspect: false,
+    })
+}
+
+/// Removes one fault at a time: first those that the explanation mentions, then others that began before the incident.
+fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
+    let run = narrative.run;
+    let explicit = nemesis::made_explicit(run.scenario.clone(), &nemesis::draw(run.scenario, seed));
+    let earlier = run
+        .faults
+        .iter()
+        .rev()
+        .filter(|it| it.from <= narrative.incident.at);
+    let mut removed = Vec::new();
+    let mut candidates = Vec::new();
+    for fault in narrative.suspects.iter().copied().chain(earlier) {
+        // The run lists a partition by its sides, where the scenario may give only its shape.
+        let is_source = |it: &seedbed_sim::Fault| {
+            *it == fault.fault
+                || matches!(it, seedbed_sim::Fault::PartitionShape { .. })
+                    && fault.fault.touches_links()
+                    && fault.fault.link().is_none()
+        };
+        let index = explicit
+            .faults
+            .iter()
+            .position(|it| Instant::ZERO + it.at == fault.from && it.faults.iter().any(is_source));
+        let Some(index) = index.filter(|it| !removed.contains(it) && removed.len() < FAULTS_MAX)
+        else {
+            continue;
+        };
+        removed.push(index);
+        let mut scenario = explicit.clone();
+        let others = if scenario.faults.remove(index).faults.len() > 1 {
+            " and the rest of that fault"
+        } else {
+            ""
+        };
+        candidates.push(Candidate {
+            condition: format!("Without \"{}\"{others} at {}", fault.what, time(fault.from)),
+            scenario,
+            is_suspect: narrative.suspects.contains(&fault),
+        });
+    }
+    candidates
+}
+
+/// What became of the incident in a rerun; `None` if the rerun does not show it.
+fn effect(narrative: &Narrative<'_>, rerun: &dyn Session) -> Option<Effect> {
+    let (incident, original, history) =
+        (narrative.incident, &narrative.run.history, rerun.history());
+    let subject = narrative
+        .subject()
+        .and_then(|it| counterpart(original, it, &history));
+    let guarantees_hold = || {
+        let verdicts = rerun.outcome().verdicts;
+        incident.guarantees.iter().all(|name| {
+            verdicts
+                .iter()
+                .any(|it| it.check == *name && it.holds == Some(true))
+        })
+    };
+    if incident.kind == IncidentKind::StaleRead {
+        let (before, read) = (narrative.subject()?, subject?);
+        if !read.is_ok() {
+            return Some(Effect::Prevented(
+                "this read is not served, instead of returning stale data".to_owned(),
+            ));
+        }
+        let update = counterpart(
+            original,
+            missed_update(original, before, narrative.witness())?,
+            &history,
+        )?;
+        let value = quote_or_nothing(read.returned());
+        if includes(&history, read.returned(), update) {
+            return Some(Effect::Prevented(format!(
+                "this read is up to date: it returns {value}"
+            )));
+        }
+        if guarantees_hold() {
+            let why = if history.surely_before(update.id, read.id) {
+                ""
+            } else {
+                ": the write has not been acknowledged or seen by then"
+            };
+            return Some(Effect::Prevented(format!(
+                "this read returns {value}, but that violates nothing{why}"
+            )));
+        }
+        return (read.returned() == before.returned())
+            .then(|| Effect::Persists(format!("this read still returns {value}")));
+    }
+    let incidents = rerun.incidents();
+    let mut similar = incidents
+        .iter()
+        .filter(|it| it.kind == incident.kind)
+        .peekable();
+    let is_refused = narrative.subject().is_some_and(Operation::is_ok)
+        && subject.is_some_and(|it| it.is_update() && !it.is_ok());
+    let title = &incident.title;
+    if similar.peek().is_none() {
+        let price = if is_refused {
+            "this write is not acknowledged, and "
+        } else {
+            ""
+        };
+        // A run that broke off has no incidents either.
+        let is_clean = rerun.measure(&[]).is_ok() && guarantees_hold();
+        return is_clean.then(|| Effect::Prevented(format!("{price}the run has no {title}")));
+    }
+    similar
+        .any(|it| it.operation == subject.map(|it| it.id))
+        .then(|| Effect::Persists(format!("the {title} still occurs")))
+}
+
+/// The same operation in another run: the one that was due at the same time, or else the one at the same place in its session.
+fn counterpart<'a>(
+    original: &History,
+    operation: &Operation,
+    other: &'a History,
+) -> Option<&'a Operation> {
+    let is_alike = |it: &&Operation| {
+        it.session == operation.session
+            && it.key == operation.key
+            && it.function == operation.function
+    };
+    let in_session = |it: &&Operation| it.session == operation.session;
+    other
+        .operations()
+        .filter(is_alike)
+        .find(|it| it.intended_at == operation.intended_at)
+        .or_else(|| {
+            let mut replayed = other.operations().filter(in_session);
+            for earlier in original.operations().filter(in_session) {
+                let twin = replayed
+                    .next()
+                    .filter(|it| it.key == earlier.key && it.function == earlier.function)?;
+                if earlier.id == operation.id {
+                    return Some(twin);
+                }
+            }
+            None
+        })
+}

@@ -1,0 +1,149 @@
+//! The shrunk run, as part of an explanation.
+
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
+
+use seedbed_sim::Seed;
+
+use super::Progress;
+use super::narrative::plain;
+use crate::file::model::Scenario;
+use crate::search::shrink::{Lab, OneByOne, ShrinkError, Shrunk, Size, Watch, shrink};
+use crate::session::{self, Session, checker_name};
+use crate::view::{ExplanationView, IncidentKind, IncidentView};
+
+const STAGE: &str = "shrinking";
+const RUNS_MAX: u64 = 3_000;
+/// The steps of all runs together. A longer run still gets four times its own length.
+const STEPS_MAX: u64 = 5_000_000;
+
+/// Ends the search when the budget is spent or the caller asks.
+struct Budget<'a> {
+    progress: Progress<'a>,
+    steps_max: u64,
+    steps: AtomicU64,
+    runs: AtomicU64,
+    is_stopped: AtomicBool,
+}
+
+impl Watch for Budget<'_> {
+    fn runs(&self) {
+        self.runs.fetch_add(1, Relaxed);
+    }
+
+    fn stepped(&self, count: u64) {
+        self.steps.fetch_add(count, Relaxed);
+    }
+
+    fn is_enough(&self) -> bool {
+        let runs = self.runs.load(Relaxed);
+        if !self.is_stopped.load(Relaxed) && !(self.progress)(STAGE, runs) {
+            self.is_stopped.store(true, Relaxed);
+        }
+        self.is_stopped.load(Relaxed)
+            || runs >= RUNS_MAX
+            || self.steps.load(Relaxed) >= self.steps_max
+    }
+}
+
+/// Replaces the `minimal` part of an explanation with the smallest run found that violates the incident's guarantee. If it is
+/// stopped, that is the smallest so far, if any.
+pub fn minimise(
+    scenario: &Scenario,
+    seed: Seed,
+    finished: &dyn Session,
+    incident: &IncidentView,
+    explanation: &mut ExplanationView,
+    progress: Progress<'_>,
+) {
+    explanation.minimal.clear();
+    let budget = Budget {
+        progress,
+        steps_max: STEPS_MAX.max(4 * finished.position()),
+        steps: AtomicU64::new(0),
+        runs: AtomicU64::new(0),
+        is_stopped: AtomicBool::new(false),
+    };
+    if budget.is_enough() {
+        return;
+    }
+    let Some(guarantee) = guarantee(finished, incident) else {
+        explanation.minimal.push(plain(
+            "No checker reported this incident, so there is no violation to shrink.".to_owned(),
+        ));
+        return;
+    };
+    let mut scenario = scenario.clone();
+    // The same checker may also be expected with other terms.
+    scenario
+        .expectations
+        .retain(|it| it.terms.label(it.check) == guarantee);
+    let open = |scenario, seed, keep| session::open("shrunk", scenario, seed, keep);
+    let lab = Lab::new(&open, &OneByOne).watched_by(&budget);
+    let lines = match shrink(
+        "this run",
+        &scenario,
+        seed,
+        Some(checker_name(&guarantee)),
+        &lab,
+    ) {
+        Ok(shrunk) => describe(&shrunk),
+        Err(ShrinkError::Ended) if budget.is_stopped.load(Relaxed) => Vec::new(),
+        Err(ShrinkError::Ended) => vec![
+            "No smaller run was found within the budget. `seedbed shrink` searches for longer."
+                .to_owned(),
+        ],
+        Err(error) => vec![format!("The run could not be shrunk: {error}.")],
+    };
+    explanation.minimal = lines.into_iter().map(plain).collect();
+}
+
+/// The incident's guarantee. If it has none, that of the harm it did, or of another lost write.
+fn guarantee(finished: &dyn Session, incident: &IncidentView) -> Option<String> {
+    incident.guarantees.first().cloned().or_else(|| {
+        let incidents = finished.incidents();
+        let same_operation = incidents
+            .iter()
+            .filter(|it| it.operation == incident.operation);
+        let losses = incidents
+            .iter()
+            .filter(|it| it.kind == IncidentKind::LostWrite);
+        same_operation
+            .chain(losses)
+            .find_map(|it| it.guarantees.first().cloned())
+    })
+}
+
+fn describe(shrunk: &Shrunk) -> Vec<String> {
+    let extent = if shrunk.is_least {
+        ""
+    } else {
+        " before the search ended"
+    };
+    let mut lines = vec![
+        format!(
+            "The smallest run found{extent} that violates {} has {}. This run has {}.",
+            shrunk.label(), size(shrunk.after), size(shrunk.before)
+        ),
+        "It is a separate run: the names, keys and times below are its own, and its cause may differ.".to_owned(),
+    ];
+    lines.extend(
+        shrunk
+            .verdict
+            .story
+            .iter()
+            .map(|line| line.trim().replacen(" ms  ", " ms: ", 1)),
+    );
+    lines.extend(shrunk.reasons.iter().map(|reason| reason.text.clone()));
+    lines
+}
+
+fn size(size: Size) -> String {
+    let count =
+        |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
+    format!(
+        "{}, {} and {}",
+        count(size.operations, "operation"),
+        count(size.faults, "fault"),
+        count(size.nodes, "node")
+    )
+}

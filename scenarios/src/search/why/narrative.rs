@@ -1,0 +1,280 @@
+//! Collects the statements of an explanation, and words what all rules have in common.
+
+use seedbed_sim::{Instant, NodeId, Span};
+
+use crate::checkers::story::{object, quote_or_nothing, the_update};
+use crate::history::{Completion, Function, Operation, OperationId};
+use crate::session::evidence::{Recording, ValueChange};
+use crate::trace::{TraceEvent, What};
+use crate::view::{ExplanationView, FaultView, IncidentView, StatementView};
+
+const STORY_MIN: usize = 3;
+const STORY_MAX: usize = 7;
+/// The lab has one digit key for each statement with an event.
+const EVENTS_MAX: usize = 9;
+
+/// An explanation in the making.
+pub(super) struct Narrative<'a> {
+    pub(super) run: &'a Recording<'a>,
+    pub(super) incident: &'a IncidentView,
+    /// The send of the message that came too late, for a rerun to test.
+    pub(super) late_message: Option<TraceEvent>,
+    /// The faults that were mentioned, for reruns to test first.
+    pub(super) suspects: Vec<&'a FaultView>,
+    cause: Vec<StatementView>,
+    /// In order of importance: a long story loses its last entries.
+    story: Vec<(TraceEvent, String)>,
+}
+
+impl<'a> Narrative<'a> {
+    pub(super) fn new(run: &'a Recording<'a>, incident: &'a IncidentView) -> Self {
+        Self {
+            run,
+            incident,
+            late_message: None,
+            suspects: Vec::new(),
+            cause: Vec::new(),
+            story: Vec::new(),
+        }
+    }
+
+    pub(super) fn name(&self, node: NodeId) -> &'a str {
+        self.run.scenario.name(node)
+    }
+
+    /// `a`, `a and b`, `a, b and c`, or `a, b, c and 5 others`.
+    pub(super) fn names(&self, nodes: &[NodeId]) -> String {
+        let names: Vec<&str> = self
+            .run
+            .scenario
+            .node_ids()
+            .filter(|it| nodes.contains(it))
+            .map(|it| self.name(it))
+            .collect();
+        match names.as_slice() {
+            all if all.len() > 4 => format!("{} and {} others", all[..3].join(", "), all.len() - 3),
+            [first @ .., last] if !first.is_empty() => format!("{} and {last}", first.join(", ")),
+            one => one.concat(),
+        }
+    }
+
+    pub(super) fn client(&self, operation: &Operation) -> &'a str {
+        self.name(self.run.event(operation.invoked_by).node)
+    }
+
+    /// The operation that the incident is about.
+    pub(super) fn subject(&self) -> Option<&'a Operation> {
+        Some(self.run.history.operation(self.incident.operation?))
+    }
+
+    pub(super) fn witness(&self) -> &'a [OperationId] {
+        self.incident
+            .anomaly
+            .as_ref()
+            .map_or(&[], |it| &it.operations)
+    }
+
+    /// Adds a sentence to the cause.
+    pub(super) fn because(&mut self, event: Option<TraceEvent>, text: String) {
+        if self.cause.iter().all(|it| it.text != text) {
+            self.cause.push(StatementView {
+                text,
+                event: event.map(|it| it.event),
+            });
+        }
+    }
+
+    /// Adds an event to the story, unless it is there already.
+    pub(super) fn step(&mut self, event: TraceEvent, text: String) {
+        if self.story.iter().all(|(it, _)| it.event != event.event) {
+            self.story.push((event, text));
+        }
+    }
+
+    /// An event as the trace words it.
+    pub(super) fn trace_text(&self, event: TraceEvent) -> String {
+        self.run
+            .session
+            .event_line(event.event)
+            .map(|it| it.text)
+            .unwrap_or_default()
+    }
+
+    pub(super) fn step_from_trace(&mut self, event: TraceEvent) {
+        self.step(event, self.trace_text(event));
+    }
+
+    pub(super) fn step_invocation(&mut self, operation: &Operation) {
+        let key = object(operation);
+        let action = match &operation.function {
+            Function::Write(value) => format!("writes {key} = {}", quote_or_nothing(Some(value))),
+            Function::Read => format!("begins to read {key}"),
+            Function::Delete => format!("deletes {key}"),
+            _ => format!("requests {} on {key}", the_update(operation)),
+        };
+        self.step(
+            self.run.event(operation.invoked_by),
+            format!("{} {action}", self.client(operation)),
+        );
+    }
+
+    pub(super) fn step_reply(&mut self, operation: &Operation) {
+        let (client, what) = (self.client(operation), the_update(operation));
+        let text = match operation.completion() {
+            Some(Completion::Ok(_)) if operation.is_update() => {
+                format!("{client} is told that {what} succeeded")
+            }
+            Some(Completion::Ok(value)) => format!(
+                "{client} reads {} and gets {}",
+                object(operation),
+                quote_or_nothing(value.as_ref())
+            ),
+            Some(Completion::Fail(reason)) => {
+                format!("{client} is told that {what} failed ({reason})")
+            }
+            Some(Completion::Info(reason)) => format!("{client} gives up on {what} ({reason})"),
+            None => return,
+        };
+        self.step(self.run.reply(operation), text);
+    }
+
+    pub(super) fn step_change(&mut self, key: &str, change: &ValueChange) {
+        let node = self.name(change.handler.node);
+        let (before, after) = (
+            quote_or_nothing(change.before.as_ref()),
+            quote_or_nothing(change.after.as_ref()),
+        );
+        let text = match (change.handler.what, &change.before, &change.after) {
+            (What::Boot { .. }, _, None) => format!("{node} restarts without {key}"),
+            (What::Boot { .. }, ..) => format!("{node} restarts with {key} = {after}"),
+            (_, None, _) => format!("{node} stores {key} = {after}"),
+            (_, _, None) => format!("{node} removes {key}"),
+            _ => format!("{node} changes {key} from {before} to {after}"),
+        };
+        self.step(change.handler, text);
+    }
+
+    /// Quotes what the protocol noted in a handler. Of many notes, none is known to be the relevant one.
+    pub(super) fn quote_notes(&mut self, handler: TraceEvent) {
+        let notes: Vec<_> = self
+            .run
+            .outputs(handler)
+            .filter(|it| it.what == What::Note)
+            .collect();
+        if notes.len() <= 2 {
+            for note in notes {
+                self.because(Some(note), format!("{}.", self.trace_text(note)));
+            }
+        }
+    }
+
+    /// Mentions the last two relevant faults that were active at some time in a period. Returns whether there were any.
+    pub(super) fn mention_faults(
+        &mut self,
+        from: Instant,
+        to: Instant,
+        is_relevant: &dyn Fn(&FaultView) -> bool,
+    ) -> bool {
+        let faults: Vec<_> = self
+            .run
+            .faults
+            .iter()
+            .filter(|it| it.from <= to && it.to.is_none_or(|end| from <= end) && is_relevant(it))
+            .collect();
+        for fault in &faults[faults.len().saturating_sub(2)..] {
+            let start = self.run.fault_start(fault);
+            let end = fault.to.map_or("the end".to_owned(), time);
+            self.because(
+                Some(start),
+                format!("Fault from {} to {end}: {}.", time(fault.from), fault.what),
+            );
+            self.step_from_trace(start);
+            self.suspects.push(fault);
+        }
+        !faults.is_empty()
+    }
+
+    pub(super) fn finish(mut self) -> ExplanationView {
+        let run = self.run;
+        if self.cause.is_empty() {
+            self.because(
+                None,
+                format!(
+                    "The trace shows no single cause for this: {}.",
+                    self.incident.summary
+                ),
+            );
+            for id in self.witness().iter().rev() {
+                self.step_reply(run.history.operation(*id));
+            }
+        }
+        let moment = run.event(self.incident.event);
+        self.step_from_trace(moment);
+        for event in run.ancestors(moment.event).take(STORY_MAX) {
+            if self.story.len() < STORY_MIN {
+                self.step_from_trace(event);
+            }
+        }
+        if let Some(index) = self.story.iter().position(|(it, _)| *it == moment) {
+            self.story[..=index].rotate_right(1);
+        }
+        self.story.truncate(STORY_MAX);
+        let mut story: Vec<StatementView> = Vec::new();
+        for (event, text) in self.story {
+            let index = story.partition_point(|it| it.event < Some(event.event));
+            story.insert(
+                index,
+                StatementView {
+                    text: format!("{}: {text}.", time(event.at)),
+                    event: Some(event.event),
+                },
+            );
+        }
+        for statement in self
+            .cause
+            .iter_mut()
+            .filter(|it| it.event.is_some())
+            .skip(EVENTS_MAX - story.len())
+        {
+            statement.event = None;
+        }
+        ExplanationView {
+            cause: self.cause,
+            story,
+            ..ExplanationView::default()
+        }
+    }
+}
+
+/// A statement without an event.
+pub(super) fn plain(text: String) -> StatementView {
+    StatementView { text, event: None }
+}
+
+/// An instant without trailing zeros.
+pub(super) fn time(at: Instant) -> String {
+    let exact = at.to_string();
+    format!(
+        "{} ms",
+        exact
+            .trim_end_matches(" ms")
+            .trim_end_matches('0')
+            .trim_end_matches('.')
+    )
+}
+
+/// The time from one instant to a later one, to three significant digits.
+pub(super) fn elapsed(from: Instant, to: Instant) -> Span {
+    let nanos = to.since(from).as_nanos();
+    let unit = 10_u64.pow(nanos.max(1).ilog10().saturating_sub(2));
+    Span::from_nanos(nanos.saturating_add(unit / 2) / unit * unit)
+}
+
+/// What to call an update once it has been introduced.
+pub(super) fn noun(update: &Operation) -> &'static str {
+    match update.function {
+        Function::Delete => "the delete",
+        Function::Remove(_) => "the removal",
+        _ => "the write",
+    }
+}

@@ -1,0 +1,408 @@
+//! Why a replica did not have an update at some moment.
+
+use seedbed_sim::{DropReason, EventId, Fault, Instant, NodeId};
+
+use super::narrative::{Narrative, elapsed, noun, time};
+use crate::checkers::story::the_update;
+use crate::history::Operation;
+use crate::session::evidence::{KeyHistory, Recording, ValueChange, includes, shows};
+use crate::trace::{TraceEvent, What};
+
+/// How one update spread through the cluster.
+pub(super) struct Propagation<'a> {
+    run: &'a Recording<'a>,
+    pub(super) update: &'a Operation,
+    pub(super) key: KeyHistory,
+}
+
+/// The moment at which a replica needed an update.
+#[derive(Clone, Copy)]
+pub(super) struct Deadline<'a> {
+    /// An event at that replica.
+    pub(super) event: TraceEvent,
+    /// What the replica did, as a past participle: `answered the read`.
+    pub(super) action: &'a str,
+}
+
+impl<'a> Propagation<'a> {
+    /// `None` if the run is too large to follow the update as far as `through`.
+    pub(super) fn follow(
+        run: &'a Recording<'a>,
+        update: &'a Operation,
+        through: EventId,
+    ) -> Option<Self> {
+        let key = KeyHistory::of_update(run, update, through);
+        key.is_complete.then_some(Self { run, update, key })
+    }
+
+    /// Whether a replica had the update, or a later one, just after an event.
+    pub(super) fn has(&self, node: NodeId, event: EventId) -> bool {
+        includes(&self.run.history, self.key.value(node, event), self.update)
+    }
+
+    pub(super) fn holders(&self, event: EventId) -> Vec<NodeId> {
+        self.key
+            .replicas
+            .iter()
+            .copied()
+            .filter(|it| self.has(*it, event))
+            .collect()
+    }
+
+    /// The first change on any replica that shows the update.
+    pub(super) fn origin(&self) -> Option<&ValueChange> {
+        self.key
+            .changes
+            .iter()
+            .find(|it| shows(it.after.as_ref(), self.update))
+    }
+
+    /// The handler in which a replica applied the update, possibly in one batch with later ones.
+    pub(super) fn applied(&self, node: NodeId) -> Option<TraceEvent> {
+        let is_in_log = self.key.appends.iter().any(|it| it.node == node)
+            && self.run.losing_failover(self.update).is_none();
+        self.key
+            .changes_at(node)
+            .find(|it| {
+                shows(it.after.as_ref(), self.update)
+                    || is_in_log && includes(&self.run.history, it.after.as_ref(), self.update)
+            })
+            .map(|it| it.handler)
+    }
+
+    /// The delivery that brought the update to a replica.
+    fn received(&self, node: NodeId) -> Option<TraceEvent> {
+        let applied = self.applied(node)?;
+        let appended = self
+            .key
+            .appends
+            .iter()
+            .rfind(|it| it.node == node && it.event <= applied.event);
+        delivery_behind(self.run, *appended.unwrap_or(&applied))
+    }
+
+    /// The deliveries by which the update reached a replica, last hop first.
+    fn route(&self, node: NodeId) -> Vec<TraceEvent> {
+        let previous = |hop: &TraceEvent| {
+            self.received(self.run.event(hop.cause).node)
+                .filter(|it| it.event < hop.event)
+        };
+        std::iter::successors(self.received(node), previous).collect()
+    }
+
+    /// The deliveries and drops of the messages with which nodes passed the update on as soon as they had it.
+    pub(super) fn first_attempts(&self) -> Vec<TraceEvent> {
+        let run = self.run;
+        let mut handlers: Vec<TraceEvent> = Vec::new();
+        for node in &self.key.replicas {
+            let Some(applied) = self.applied(*node) else {
+                continue;
+            };
+            handlers.push(applied);
+            handlers.extend(self.key.syncs.iter().find(|it| it.node == *node));
+            if let Some(delivery) = self.received(*node) {
+                handlers.push(delivery);
+                // A client or coordinator sends the update to all replicas in one handler.
+                handlers.extend(
+                    run.ancestors(delivery.event)
+                        .nth(2)
+                        .filter(|it| self.applied(it.node).is_none()),
+                );
+            }
+        }
+        let mut sends = Vec::new();
+        for handler in handlers {
+            let source = self
+                .received(handler.node)
+                .map(|it| run.event(it.cause).node);
+            for send in run.outputs(handler) {
+                if let What::Send { to, .. } = send.what
+                    && run.is_replica(to)
+                    && Some(to) != source
+                    && self.applied(to).is_none_or(|it| it.event > send.event)
+                    && !sends.contains(&send.event)
+                {
+                    sends.push(send.event);
+                }
+            }
+        }
+        run.between(self.update.invoked_by, run.last.event)
+            .filter(|it| {
+                matches!(it.what, What::Deliver { .. } | What::Drop { .. })
+                    && sends.contains(&it.cause)
+            })
+            .take(sends.len())
+            .collect()
+    }
+}
+
+/// The delivery that a handler handles, or whose disk sync it completes.
+pub(super) fn delivery_behind(run: &Recording<'_>, handler: TraceEvent) -> Option<TraceEvent> {
+    let event = if matches!(handler.what, What::Synced { .. }) {
+        run.event(handler.cause)
+    } else {
+        handler
+    };
+    matches!(event.what, What::Deliver { .. }).then_some(event)
+}
+
+impl Narrative<'_> {
+    /// Explains why an update had not been applied by a deadline.
+    pub(super) fn not_arrived(
+        &mut self,
+        spread: &Propagation<'_>,
+        deadline: Deadline<'_>,
+    ) -> Option<()> {
+        let Deadline { event: needed, .. } = deadline;
+        let node = needed.node;
+        if spread
+            .applied(node)
+            .is_some_and(|it| it.event <= needed.event)
+        {
+            return None;
+        }
+        let mut route = spread.route(node);
+        if let Some(received) = route.first().filter(|it| it.event < needed.event) {
+            return self.not_applied(spread, *received, deadline);
+        }
+        route.retain(|hop| hop.event > needed.event);
+        let attempts = spread.first_attempts();
+        // The update was held up on the first hop that it had not completed.
+        let blocked = route.last().copied();
+        let target = blocked.map_or(node, |it| it.node);
+        let attempt = attempts
+            .iter()
+            .copied()
+            .find(|it| [node, target].contains(&it.node) && it.cause < needed.event);
+        let dropped = attempt.filter(|it| matches!(it.what, What::Drop { .. }));
+        let in_flight = blocked
+            .or(attempt)
+            .filter(|it| it.cause < needed.event && needed.event < it.event);
+        if let Some(drop) = dropped {
+            self.dropped(spread.update, drop);
+        } else if let Some(delivery) = in_flight {
+            self.late(spread.update, delivery, deadline);
+        } else {
+            self.not_sent(spread, blocked, deadline);
+        }
+        if let Some(arrival) = route.first() {
+            let (name, what) = (self.name(node), noun(spread.update));
+            if target != node && dropped.is_none_or(|it| it.node != node) {
+                self.because(
+                    Some(*arrival),
+                    format!(
+                        "{name} got {what} by way of {}, {} after it had {}.",
+                        self.name(target),
+                        elapsed(needed.at, arrival.at),
+                        deadline.action
+                    ),
+                );
+            }
+            self.step(*arrival, format!("{what} reaches {name}"));
+        }
+        Some(())
+    }
+
+    fn not_applied(
+        &mut self,
+        spread: &Propagation<'_>,
+        received: TraceEvent,
+        deadline: Deadline<'_>,
+    ) -> Option<()> {
+        let applied = spread.applied(received.node)?;
+        let (name, what) = (self.name(received.node), noun(spread.update));
+        self.because(
+            Some(applied),
+            format!(
+                "{name} had received {} at {}, but applied it only {} after it had {}.",
+                the_update(spread.update),
+                time(received.at),
+                elapsed(deadline.event.at, applied.at),
+                deadline.action
+            ),
+        );
+        self.step(received, format!("{what} reaches {name}"));
+        self.step(applied, format!("{name} applies {what}"));
+        self.quote_notes(applied);
+        self.mention_faults(received.at, applied.at, &|it| {
+            it.fault.nodes() == [received.node] && !is_clock_fault(&it.fault)
+        });
+        Some(())
+    }
+
+    pub(super) fn dropped(&mut self, update: &Operation, drop: TraceEvent) {
+        let What::Drop { from, reason } = drop.what else {
+            return;
+        };
+        let (sender, receiver) = (self.name(from), self.name(drop.node));
+        let why = match reason {
+            DropReason::Cut => "the link was cut".to_owned(),
+            DropReason::Loss => "the network lost it".to_owned(),
+            DropReason::Corrupted => "it was damaged in transit".to_owned(),
+            DropReason::QueueFull => "the link's queue was full".to_owned(),
+            DropReason::InboxFull => format!("{receiver}'s inbox was full"),
+            DropReason::ReceiverDown => format!("{receiver} was down"),
+            DropReason::Unsent => format!("{sender} crashed before it left"),
+            DropReason::ConnectionReset | DropReason::Unhandled => {
+                format!("{receiver} crashed first")
+            }
+        };
+        let what = the_update(update);
+        self.because(
+            Some(drop),
+            format!("The message from {sender} with {what} never reached {receiver}: {why}."),
+        );
+        self.step(
+            drop,
+            format!("the message from {sender} to {receiver} is lost"),
+        );
+        let send = self.run.event(drop.cause);
+        if reason == DropReason::Loss {
+            self.late_message.get_or_insert(send);
+        }
+        self.mention_faults(send.at, drop.at, &|it| match reason {
+            DropReason::Cut => it.fault.cuts(from, drop.node).is_some(),
+            DropReason::Unsent => stops(&it.fault, from),
+            DropReason::Loss | DropReason::Corrupted | DropReason::QueueFull => {
+                degrades(&it.fault, from, drop.node)
+            }
+            _ => stops(&it.fault, drop.node),
+        });
+    }
+
+    fn late(&mut self, update: &Operation, delivery: TraceEvent, deadline: Deadline<'_>) {
+        let What::Deliver {
+            from, arrived_at, ..
+        } = delivery.what
+        else {
+            return;
+        };
+        let send = self.run.event(delivery.cause);
+        let (sender, receiver) = (self.name(from), self.name(delivery.node));
+        let verb = if arrived_at < deadline.event.at {
+            "waited in the inbox of"
+        } else {
+            "reached"
+        };
+        let until = if arrived_at < deadline.event.at {
+            " until"
+        } else {
+            ""
+        };
+        self.because(
+            Some(delivery),
+            format!(
+                "The message from {sender} with {} {verb} {receiver}{until} {} after {} had {}.",
+                the_update(update),
+                elapsed(deadline.event.at, delivery.at),
+                self.name(deadline.event.node),
+                deadline.action
+            ),
+        );
+        let reply = self.run.reply(update);
+        let mut text = format!("It was on its way for {}", elapsed(send.at, delivery.at));
+        if update.is_ok() && reply.event < delivery.event {
+            text += &format!(
+                ", and {} was acknowledged without waiting for it",
+                noun(update)
+            );
+        }
+        self.because(Some(send), text + ".");
+        self.step(delivery, format!("{} reaches {receiver}", noun(update)));
+        self.step(
+            send,
+            format!("{sender} sends {} to {receiver}", noun(update)),
+        );
+        self.mention_obstacles(from, delivery.node, send.at, delivery.at);
+        self.late_message.get_or_insert(send);
+    }
+
+    /// No message with the update is known to have been under way. `blocked` is the delivery that moved it on later.
+    fn not_sent(
+        &mut self,
+        spread: &Propagation<'_>,
+        blocked: Option<TraceEvent>,
+        deadline: Deadline<'_>,
+    ) {
+        let needed = deadline.event;
+        let (name, what) = (self.name(needed.node), the_update(spread.update));
+        let source = if let Some(delivery) = blocked {
+            let send = self.run.event(delivery.cause);
+            let (sender, receiver) = (self.name(send.node), self.name(delivery.node));
+            self.because(Some(send), format!(
+                "The message that brought {what} to {receiver} left {sender} only {} after {name} had {}.",
+                elapsed(needed.at, send.at), deadline.action
+            ));
+            self.step(
+                send,
+                format!("{sender} sends {} to {receiver}", noun(spread.update)),
+            );
+            Some(send.node)
+        } else {
+            self.because(
+                Some(needed),
+                format!(
+                    "{name} had {} without having applied {what}.",
+                    deadline.action
+                ),
+            );
+            None
+        };
+        let target = blocked.map_or(needed.node, |it| it.node);
+        let origin = spread
+            .origin()
+            .map(|it| it.handler.node)
+            .filter(|it| *it != target);
+        let client = self.run.event(spread.update.invoked_by).node;
+        for sender in [source, origin, Some(client)].into_iter().flatten() {
+            if self.mention_obstacles(sender, target, spread.update.invoked_at, needed.at) {
+                break;
+            }
+        }
+    }
+
+    /// Mentions the faults that hindered messages from one node to another in a period.
+    pub(super) fn mention_obstacles(
+        &mut self,
+        sender: NodeId,
+        receiver: NodeId,
+        from: Instant,
+        to: Instant,
+    ) -> bool {
+        self.mention_faults(from, to, &|it| {
+            it.fault.cuts(sender, receiver).is_some()
+                || degrades(&it.fault, sender, receiver)
+                || stops(&it.fault, sender)
+                || stops(&it.fault, receiver)
+        })
+    }
+}
+
+/// Whether a fault slows or disturbs a link without cutting it.
+fn degrades(fault: &Fault, from: NodeId, to: NodeId) -> bool {
+    !matches!(fault, Fault::Cut { .. } | Fault::Duplicate { .. })
+        && fault.link().is_some_and(|link| {
+            (link.from, link.to) == (from, to)
+                || link.direction == seedbed_sim::Direction::Both
+                    && (link.to, link.from) == (from, to)
+        })
+}
+
+/// Whether a fault crashes, pauses or slows a node.
+pub(super) fn stops(fault: &Fault, node: NodeId) -> bool {
+    !fault.touches_links()
+        && !is_clock_fault(fault)
+        && !matches!(fault, Fault::Disk(_))
+        && fault.nodes().contains(&node)
+}
+
+pub(super) fn is_clock_fault(fault: &Fault) -> bool {
+    matches!(
+        fault,
+        Fault::ClockOffset { .. }
+            | Fault::ClockDrift { .. }
+            | Fault::ClockJump { .. }
+            | Fault::ClockStrobe { .. }
+            | Fault::ClockFreeze { .. }
+    )
+}

@@ -1,0 +1,189 @@
+//! Why a read missed an update.
+
+use seedbed_sim::NodeId;
+
+use super::narrative::{Narrative, elapsed, noun};
+use super::propagation::{Deadline, Propagation, is_clock_fault};
+use crate::checkers::story::{object, quote_or_nothing, the_update};
+use crate::history::Operation;
+use crate::session::evidence::{missed_update, shows};
+use crate::trace::TraceEvent;
+
+impl Narrative<'_> {
+    pub(super) fn stale_read(&mut self) -> Option<()> {
+        let (run, read) = (self.run, self.subject()?);
+        let update = missed_update(&run.history, read, self.witness())?;
+        self.step_reply(read);
+        self.step_invocation(update);
+        self.step_obligation(read, update);
+        let responses = run.responses(read);
+        let answer = *responses.last()?;
+        if let Some(leaders) = run.answered_by_deposed(read)
+            && let Some(accepted) = run
+                .answer(update)
+                .filter(|it| it.node != answer.node && it.at >= leaders.new.from)
+        {
+            let (old, new) = (&leaders.old.leader, &leaders.new.leader);
+            self.because(Some(answer), format!(
+                "{old} answered the read as leader {} after {new} had replaced it, and {} had gone to {}.",
+                elapsed(leaders.new.from, answer.at), the_update(update), self.name(accepted.node)
+            ));
+            self.step(
+                answer,
+                format!("{old} answers the read, still acting as leader"),
+            );
+            return self.unnoticed_promotion(leaders, answer);
+        }
+        let spread = Propagation::follow(run, update, self.incident.event)?;
+        if let Some(failover) = self
+            .failover_without(&spread)
+            .filter(|it| it.new.from < answer.at)
+        {
+            return self.lost_in_failover(&spread, failover);
+        }
+        if responses.iter().any(|it| spread.has(it.node, it.event)) {
+            return self.overtaken_read(read, &spread, answer);
+        }
+        let nodes: Vec<NodeId> = responses.iter().map(|it| it.node).collect();
+        let holders = spread.holders(responses[0].event);
+        if nodes.len() > 1 && !holders.is_empty() {
+            self.because(
+                Some(answer),
+                format!(
+                    "The read used the answers of {}, but {} was only on {}.",
+                    self.names(&nodes),
+                    the_update(update),
+                    self.names(&holders)
+                ),
+            );
+        }
+        let removals = spread.key.removals(run, update);
+        if let Some(removal) = removals
+            .iter()
+            .rfind(|it| nodes.contains(&it.handler.node) && it.handler.event < answer.event)
+        {
+            return self.removed(&spread, removal);
+        }
+        if holders.is_empty() && self.never_stored(&spread).is_some() && spread.origin().is_none() {
+            return Some(());
+        }
+        self.step(
+            answer,
+            format!(
+                "{} answers the read without {}",
+                self.name(answer.node),
+                noun(update)
+            ),
+        );
+        self.not_arrived(
+            &spread,
+            Deadline {
+                event: answer,
+                action: "answered the read",
+            },
+        );
+        self.earlier_read(read, update, &nodes);
+        self.mention_faults(answer.at, answer.at, &|it| {
+            is_clock_fault(&it.fault) && it.fault.nodes() == [answer.node]
+        });
+        Some(())
+    }
+
+    /// Adds the event after which the read had to see the update: an earlier read, or the acknowledgement.
+    fn step_obligation(&mut self, read: &Operation, update: &Operation) {
+        let run = self.run;
+        let earlier = self
+            .witness()
+            .iter()
+            .map(|id| run.history.operation(*id))
+            .rfind(|it| !it.is_update() && it.id != read.id);
+        if let Some(earlier) = earlier {
+            self.step_reply(earlier);
+        } else if run.reply(update).event < self.incident.event {
+            self.step_reply(update);
+        }
+    }
+
+    /// Says where an earlier read of the witness got newer data.
+    fn earlier_read(
+        &mut self,
+        read: &Operation,
+        update: &Operation,
+        asked: &[NodeId],
+    ) -> Option<()> {
+        let run = self.run;
+        let earlier = self
+            .witness()
+            .iter()
+            .map(|id| run.history.operation(*id))
+            .rfind(|it| !it.is_update() && it.id < read.id)?;
+        let nodes: Vec<NodeId> = run.responses(earlier).iter().map(|it| it.node).collect();
+        let (client, sources) = (self.client(earlier), self.names(&nodes));
+        let text = if nodes.is_empty() {
+            return None;
+        } else if earlier.key != read.key {
+            format!(
+                "{client} had already read {} = {} from {sources}.",
+                object(earlier),
+                quote_or_nothing(earlier.returned())
+            )
+        } else if nodes != asked && shows(earlier.returned(), update) {
+            format!(
+                "An earlier read by {client} had been answered by {sources}, and had already seen {}.",
+                noun(update)
+            )
+        } else {
+            return None;
+        };
+        self.because(Some(run.reply(earlier)), text);
+        Some(())
+    }
+
+    /// The replica had the update when it answered, but not when the read reached it.
+    fn overtaken_read(
+        &mut self,
+        read: &Operation,
+        spread: &Propagation<'_>,
+        answer: TraceEvent,
+    ) -> Option<()> {
+        let arrival = self
+            .run
+            .descendants(read)
+            .into_iter()
+            .find(|it| it.node == answer.node && it.took().is_some())?;
+        self.step(
+            arrival,
+            format!("the read reaches {}", self.name(arrival.node)),
+        );
+        self.not_arrived(
+            spread,
+            Deadline {
+                event: arrival,
+                action: "begun the read",
+            },
+        )
+    }
+
+    /// A read returned several values where a checker expected one.
+    pub(super) fn unexpected_siblings(&mut self) -> Option<()> {
+        let (run, read) = (self.run, self.subject()?);
+        let values = read.returned()?.as_list()?;
+        let writes: Vec<&Operation> = self.writes_of(read, values);
+        let first = *writes.iter().min_by_key(|it| it.id)?;
+        let last = *writes
+            .iter()
+            .max_by_key(|it| it.id)
+            .filter(|it| it.id != first.id)?;
+        self.because(
+            Some(run.reply(read)),
+            format!(
+                "The read returned {} siblings, because {} did not replace {}.",
+                values.len(),
+                the_update(last),
+                the_update(first)
+            ),
+        );
+        self.step_reply(read);
+        self.unaware(first, last)
+    }
+}

@@ -1,0 +1,516 @@
+//! Why an update was lost, duplicated, or accepted in conflict with another.
+
+use seedbed_sim::{Fault, Instant, NodeId, Span};
+
+use super::narrative::{Narrative, elapsed, noun, time};
+use super::propagation::{Deadline, Propagation, delivery_behind, is_clock_fault};
+use crate::checkers::story::{object, quote_or_nothing, the_update};
+use crate::history::{Function, Operation, Value};
+use crate::session::evidence::{KeyHistory, Succession, ValueChange, shows};
+use crate::trace::{TraceEvent, What};
+use crate::view::Window;
+
+impl<'a> Narrative<'a> {
+    pub(super) fn lost_write(&mut self) -> Option<()> {
+        let (run, update) = (self.run, self.subject()?);
+        self.step_invocation(update);
+        self.step_reply(update);
+        let moment = run.event(self.incident.event);
+        // What a crash has destroyed shows at the restart.
+        let revealed = match moment.what {
+            What::Crash { .. } | What::Halt { .. } => run
+                .between(moment.event, run.last.event)
+                .find(|it| it.node == moment.node && matches!(it.what, What::Boot { .. }))?,
+            _ => moment,
+        };
+        let spread = Propagation::follow(run, update, revealed.event)?;
+        if let Some(failover) = run.losing_failover(update) {
+            return self.lost_in_failover(&spread, failover);
+        }
+        if let Some(removal) = spread
+            .key
+            .removals(run, update)
+            .iter()
+            .find(|it| it.handler.event >= revealed.event)
+        {
+            return self.removed(&spread, removal);
+        }
+        if spread.origin().is_none() {
+            return self.never_stored(&spread);
+        }
+        let node = *spread
+            .key
+            .replicas
+            .iter()
+            .find(|it| !spread.has(**it, run.last.event))?;
+        self.never_applied(&spread, node);
+        Some(())
+    }
+
+    /// The failover to a replica that never had the update, whether or not the update was acknowledged.
+    pub(super) fn failover_without(&self, spread: &Propagation<'_>) -> Option<Succession<'a>> {
+        if spread.update.is_ok() {
+            return self.run.losing_failover(spread.update);
+        }
+        let failover = self.run.succession(spread.origin()?.handler)?;
+        spread
+            .applied(self.run.node(&failover.new.leader)?)
+            .is_none()
+            .then_some(failover)
+    }
+
+    pub(super) fn lost_in_failover(
+        &mut self,
+        spread: &Propagation<'_>,
+        failover: Succession<'_>,
+    ) -> Option<()> {
+        let (run, update) = (self.run, spread.update);
+        let (old, new, what) = (
+            &failover.old.leader,
+            &failover.new.leader,
+            the_update(update),
+        );
+        let promotion = run.promotion(failover.new);
+        if let Some(answer) = run.answer(update).filter(|it| it.at > promotion.at) {
+            self.because(Some(answer), format!(
+                "{old} acknowledged {what} {} after {new} had replaced it as leader. The cluster kept {new}'s log, which does not contain it.",
+                elapsed(promotion.at, answer.at)
+            ));
+            self.unnoticed_promotion(failover, answer);
+        } else {
+            let exposed = if update.is_ok() {
+                "acknowledged"
+            } else {
+                "made visible"
+            };
+            self.because(
+                Some(promotion),
+                format!("{new} became leader without {what}, which {old} had already {exposed}."),
+            );
+            self.step(
+                promotion,
+                format!("{new} becomes leader without {}", noun(update)),
+            );
+            let old_node = run.node(old)?;
+            if spread
+                .first_attempts()
+                .iter()
+                .any(|it| it.node == promotion.node)
+            {
+                self.not_arrived(
+                    spread,
+                    Deadline {
+                        event: promotion,
+                        action: "become leader",
+                    },
+                );
+            }
+            self.mention_obstacles(old_node, promotion.node, update.invoked_at, promotion.at);
+        }
+        let removal = *spread.key.removals(run, update).last()?;
+        self.step_change(&spread.key.key, removal);
+        Some(())
+    }
+
+    /// A replica had the update and then did not.
+    pub(super) fn removed(
+        &mut self,
+        spread: &Propagation<'_>,
+        removal: &ValueChange,
+    ) -> Option<()> {
+        let (run, update, handler) = (self.run, spread.update, removal.handler);
+        let (name, what) = (self.name(handler.node), the_update(update));
+        self.step_change(&spread.key.key, removal);
+        if matches!(handler.what, What::Boot { .. }) {
+            return self.lost_in_restart(spread, handler);
+        }
+        let after = quote_or_nothing(removal.after.as_ref());
+        let sender = delivery_behind(run, handler).map(|it| run.event(it.cause));
+        let source = sender.map_or(String::new(), |it| {
+            format!(" on a message from {}", self.name(it.node))
+        });
+        let winner = run.history.operations().rfind(|it| {
+            it.key == update.key
+                && it.invoked_by < handler.event
+                && removal.after.is_some()
+                && shows(removal.after.as_ref(), it)
+                && !shows(removal.before.as_ref(), it)
+        });
+        let is_older = winner.is_some_and(|it| run.history.surely_before(it.id, update.id));
+        let replacement = match winner {
+            Some(_) if is_older => format!("went back to the older value {after}"),
+            Some(winner) => format!("let {}'s concurrent value {after} win", self.client(winner)),
+            None if removal.after.is_none() => format!("removed {}", spread.key.key),
+            None => format!("changed {} to {after}", spread.key.key),
+        };
+        self.because(
+            Some(handler),
+            format!("{name} had applied {what}, but {replacement}{source}."),
+        );
+        self.quote_notes(handler);
+        let winner = winner?;
+        self.step_invocation(winner);
+        self.compare_clocks(winner, update);
+        let sender = sender?;
+        if let Some(drop) = spread
+            .first_attempts()
+            .iter()
+            .find(|it| it.node == sender.node && it.event < sender.event)
+        {
+            self.dropped(update, *drop);
+        }
+        if !spread.has(sender.node, sender.event) {
+            let sent = format!("{} sends its value to {name}", self.name(sender.node));
+            self.step(sender, sent);
+        }
+        self.mention_obstacles(sender.node, handler.node, winner.invoked_at, sender.at);
+        Some(())
+    }
+
+    fn lost_in_restart(&mut self, spread: &Propagation<'_>, boot: TraceEvent) -> Option<()> {
+        let (run, node) = (self.run, boot.node);
+        let crash = run.last_stop(node, boot.event)?;
+        let is_replaced = run.faults.iter().any(|it| {
+            it.fault == Fault::Replace { node } && (crash.at..=boot.at).contains(&it.from)
+        });
+        let outcome = if is_replaced {
+            "came back with an empty disk"
+        } else {
+            "restarted without it"
+        };
+        self.because(
+            Some(crash),
+            format!(
+                "{} had applied {}, but went down at {} and {outcome}.",
+                self.name(node),
+                the_update(spread.update),
+                time(crash.at)
+            ),
+        );
+        self.step_from_trace(crash);
+        let is_synced = spread
+            .key
+            .syncs
+            .iter()
+            .any(|it| it.node == node && it.event < crash.event);
+        if !is_replaced && spread.key.appends.iter().any(|it| it.node == node) {
+            let state = if is_synced {
+                "Its disk had reported"
+            } else {
+                "It had not yet synced"
+            };
+            let suffix = if is_synced {
+                "as synced"
+            } else {
+                "to its disk"
+            };
+            self.because(None, format!("{state} {} {suffix}.", noun(spread.update)));
+        }
+        self.mention_faults(
+            spread.update.invoked_at,
+            boot.at,
+            &|it| matches!(&it.fault, Fault::Disk(disk) if disk.node == node),
+        );
+        if spread.key.replicas.len() > 1 && spread.holders(boot.event).is_empty() {
+            self.because(None, "No other replica had it then.".to_owned());
+        }
+        Some(())
+    }
+
+    /// The update was acknowledged although none of the key's replicas held it.
+    pub(super) fn never_stored(&mut self, spread: &Propagation<'_>) -> Option<()> {
+        let (run, update) = (self.run, spread.update);
+        let responses = run.responses(update);
+        let answer = *responses.last()?;
+        let nodes: Vec<NodeId> = responses.iter().map(|it| it.node).collect();
+        let (names, what, key) = (self.names(&nodes), the_update(update), &spread.key.key);
+        if nodes.iter().all(|it| !spread.key.replicas.contains(it)) {
+            self.because(
+                Some(answer),
+                format!(
+                    "{names} acknowledged {what} in place of the replicas of {key}, which are {}.",
+                    self.names(&spread.key.replicas)
+                ),
+            );
+            let wiped =
+                |fault: &Fault| matches!(fault, Fault::Replace { node } if nodes.contains(node));
+            if spread.origin().is_none() {
+                self.because(None, "None of those replicas ever stored it.".to_owned());
+            }
+            self.mention_faults(answer.at, self.incident.at, &|it| wiped(&it.fault));
+            return Some(());
+        }
+        if spread.origin().is_some() {
+            return None;
+        }
+        let kept = spread.key.value(answer.node, answer.event)?;
+        let winner = *self.writes_of(update, std::slice::from_ref(kept)).first()?;
+        let kept = quote_or_nothing(Some(kept));
+        self.because(
+            Some(answer),
+            format!(
+                "{names} acknowledged {what}, but kept {}'s value {kept}.",
+                self.client(winner)
+            ),
+        );
+        self.step(
+            answer,
+            format!(
+                "{} acknowledges {} and keeps {kept}",
+                self.name(answer.node),
+                noun(update)
+            ),
+        );
+        self.step_invocation(winner);
+        self.quote_notes(delivery_behind(run, run.event(answer.cause))?);
+        self.compare_clocks(winner, update);
+        Some(())
+    }
+
+    /// Other replicas have the update, and this one ends without it.
+    pub(super) fn never_applied(&mut self, spread: &Propagation<'_>, node: NodeId) {
+        let (name, what) = (self.name(node), the_update(spread.update));
+        let kept = quote_or_nothing(spread.key.latest(node));
+        let attempt = spread
+            .first_attempts()
+            .into_iter()
+            .find(|it| it.node == node);
+        if let Some(skip) = spread.key.appends.iter().find(|it| it.node == node) {
+            self.because(Some(*skip), format!("{name}'s log position moved past {what}, but its data never got it: it kept {kept}."));
+            self.step(
+                *skip,
+                format!("{name}'s log position passes {}", noun(spread.update)),
+            );
+            self.quote_notes(*skip);
+        } else if let Some(delivery) = attempt.filter(|it| it.took().is_some()) {
+            self.because(
+                Some(delivery),
+                format!("{name} received {what}, but did not store it. It ends with {kept}."),
+            );
+            self.step(delivery, format!("{} reaches {name}", noun(spread.update)));
+            self.quote_notes(delivery);
+        } else {
+            self.because(
+                None,
+                format!("{name} never applied {what}, and ends with {kept}."),
+            );
+            if let Some(drop) = attempt {
+                self.dropped(spread.update, drop);
+            }
+        }
+    }
+
+    /// Points out clocks by which the later of two updates looks like the earlier one.
+    fn compare_clocks(&mut self, earlier: &Operation, later: &Operation) -> Option<()> {
+        let run = self.run;
+        let (first, second) = (run.coordination(earlier)?, run.coordination(later)?);
+        let mut replay = run.session.fork();
+        let mut error = |event: TraceEvent| {
+            replay.seek_event(event.event);
+            replay.view(Window::plain(event.at, event.at)).nodes[event.node.index()]
+                .clock_error_nanos
+        };
+        let skew =
+            Span::from_nanos(u64::try_from(error(first).saturating_sub(error(second))).ok()?);
+        if first.at < second.at && second.at < first.at + skew {
+            self.because(Some(second), format!(
+                "{}'s clock was {} behind {}'s, so by their clocks {} came first, although it came {} later.",
+                self.name(second.node), elapsed(Instant::ZERO, Instant::ZERO + skew), self.name(first.node), the_update(later), elapsed(first.at, second.at)
+            ));
+            self.mention_faults(first.at, second.at, &|it| {
+                is_clock_fault(&it.fault)
+                    && [first.node, second.node].contains(&it.fault.nodes()[0])
+            });
+        }
+        Some(())
+    }
+
+    /// The writes that put these values into an operation's key.
+    pub(super) fn writes_of(&self, operation: &Operation, values: &[Value]) -> Vec<&'a Operation> {
+        let history = &self.run.history;
+        values
+            .iter()
+            .filter_map(|it| history.find_write(history.key_id(operation.id), it))
+            .map(|id| history.operation(id))
+            .collect()
+    }
+
+    /// The last update of the witness besides the incident's own.
+    fn rival(&self) -> Option<&'a Operation> {
+        let own = self.subject()?;
+        self.witness()
+            .iter()
+            .map(|id| self.run.history.operation(*id))
+            .rfind(|it| it.is_update() && it.id != own.id && it.key == own.key)
+    }
+
+    pub(super) fn conflict(&mut self) -> Option<()> {
+        let (first, second) = (self.rival()?, self.subject()?);
+        self.step_reply(second);
+        self.step_reply(first);
+        self.unaware(first, second)
+    }
+
+    /// Explains why the replica that took `second` did not have `first`.
+    pub(super) fn unaware(&mut self, first: &'a Operation, second: &Operation) -> Option<()> {
+        let run = self.run;
+        let node = run.responses(second).last()?.node;
+        let arrival = run
+            .descendants(second)
+            .into_iter()
+            .find(|it| it.node == node && it.took().is_some())?;
+        let spread = Propagation::follow(run, first, run.reply(second).event)?;
+        spread.origin()?;
+        if spread.has(node, arrival.event) {
+            return None;
+        }
+        let (name, client) = (self.name(node), self.client(second));
+        self.because(
+            Some(arrival),
+            format!(
+                "{name} did not have {} when {client} requested {}.",
+                the_update(first),
+                the_update(second)
+            ),
+        );
+        self.step(arrival, format!("{client}'s request reaches {name}"));
+        self.step_invocation(first);
+        match self.failover_without(&spread) {
+            Some(failover) => self.lost_in_failover(&spread, failover),
+            None => self.not_arrived(
+                &spread,
+                Deadline {
+                    event: arrival,
+                    action: &format!("handled {client}'s request"),
+                },
+            ),
+        }
+    }
+
+    pub(super) fn lost_update(&mut self) -> Option<()> {
+        let (run, first, second) = (self.run, self.rival()?, self.subject()?);
+        let read_before = |write: &Operation| {
+            run.history
+                .operations()
+                .rfind(|it| {
+                    it.id < write.id
+                        && it.session == write.session
+                        && it.key == write.key
+                        && it.is_ok()
+                })
+                .filter(|it| it.function == Function::Read)
+        };
+        let Some(read) = read_before(second).filter(|it| !shows(it.returned(), first)) else {
+            return self.conflict();
+        };
+        self.because(Some(run.reply(read)), format!(
+            "{} based {} on a read that returned {}, without {} by {}. Both writes were accepted, so one replaced the other unseen.",
+            self.client(second), the_update(second), quote_or_nothing(read.returned()), the_update(first), self.client(first)
+        ));
+        for operation in [second, first, read].into_iter().chain(read_before(first)) {
+            self.step_reply(operation);
+        }
+        Some(())
+    }
+
+    /// Looks for an update whose request changed the key each of two times that it was delivered.
+    pub(super) fn duplicated_effect(&mut self) -> Option<()> {
+        let (run, subject) = (self.run, self.subject()?);
+        let updates = || {
+            run.history
+                .operations()
+                .filter(|it| it.key == subject.key && it.is_update())
+        };
+        let key = KeyHistory::of_key(run, &subject.key, updates().next()?.invoked_by);
+        let mut applied: Vec<(TraceEvent, &ValueChange)> = Vec::new();
+        for change in key
+            .changes
+            .iter()
+            .take_while(|it| it.handler.event <= self.incident.event)
+        {
+            let Some(send) = delivery_behind(run, change.handler).map(|it| run.event(it.cause))
+            else {
+                continue;
+            };
+            let root = run.ancestors(send.event).last()?;
+            // A client that coordinates also sends the result to the other replicas, in a different kind of message.
+            if run.is_replica(send.node)
+                || applied
+                    .first()
+                    .is_some_and(|(_, it)| it.handler.about != change.handler.about)
+            {
+                continue;
+            }
+            if let Some((_, first)) = applied.iter().find(|(it, _)| *it == root) {
+                let update = updates().find(|it| it.invoked_by == root.event)?;
+                let client = self.client(update);
+                let is_retry = delivery_behind(run, first.handler)?.cause != send.event;
+                let repeater = if is_retry {
+                    format!("{client} sent")
+                } else {
+                    "The network delivered".to_owned()
+                };
+                self.because(Some(change.handler), format!(
+                    "{repeater} {} twice, and it took effect both times: on {} at {}, and on {} at {}.",
+                    the_update(update), self.name(first.handler.node), time(first.handler.at), self.name(change.handler.node), time(change.handler.at)
+                ));
+                self.step_invocation(update);
+                self.step_change(&key.key, first);
+                self.step_change(&key.key, change);
+                if is_retry {
+                    self.step(send, format!("{client} sends the request again"));
+                }
+                self.step_change(
+                    &key.key,
+                    key.changes
+                        .iter()
+                        .find(|it| it.handler.event == self.incident.event)?,
+                );
+                return Some(());
+            }
+            applied.push((root, change));
+        }
+        None
+    }
+
+    pub(super) fn siblings(&mut self) -> Option<()> {
+        let (run, subject) = (self.run, self.subject()?);
+        let from = run.event(self.incident.event).cause;
+        let key = KeyHistory::of_key(run, &subject.key, from);
+        let change = key
+            .changes
+            .iter()
+            .find(|it| it.handler.event == self.incident.event)?;
+        let values = change.after.as_ref()?.as_list()?;
+        let writes = self.writes_of(subject, values);
+        let (oldest, newest) = (
+            *writes.iter().min_by_key(|it| it.id)?,
+            *writes.iter().max_by_key(|it| it.id)?,
+        );
+        let name = self.name(change.handler.node);
+        self.because(Some(change.handler), format!(
+            "{name} treated {} as concurrent with {}, and kept both. That made {} siblings of {}.",
+            the_update(newest), the_update(oldest), values.len(), object(subject)
+        ));
+        self.step(
+            change.handler,
+            format!("{name} holds {} siblings", values.len()),
+        );
+        self.step_invocation(oldest);
+        self.step_invocation(newest);
+        let read = run.history.operations().rfind(|it| {
+            it.id < newest.id
+                && it.session == newest.session
+                && it.key == newest.key
+                && shows(it.returned(), oldest)
+        });
+        let client = self.client(newest);
+        if let Some(read) = read {
+            self.because(Some(run.reply(read)), format!("The two were not concurrent: {client} had read the older value before it wrote."));
+            self.step_reply(read);
+        } else if oldest.session == newest.session {
+            self.because(None, format!("{client} wrote both, one after the other."));
+        }
+        Some(())
+    }
+}

@@ -1,0 +1,253 @@
+//! The values that one key had on each replica, found by replaying the run.
+
+use seedbed_protocols::inspect::Positions;
+use seedbed_sim::{EventId, NodeId};
+
+use super::{Evidence, Recording, contents, includes, shows, stored_key};
+use crate::history::{Operation, Value};
+use crate::trace::{TraceEvent, What};
+
+/// The work that one replay may do, in rows read.
+const BUDGET_ROWS: usize = 4_000_000;
+/// The cost of a step and of copying a replica, in the same unit.
+const STEP_COST: usize = 8;
+const COPY_COST: usize = 50;
+const DECIDING_UPDATES: usize = 32;
+
+/// A handler after which a replica held a different value.
+#[derive(Clone, Debug)]
+pub(crate) struct ValueChange {
+    pub(crate) handler: TraceEvent,
+    pub(crate) before: Option<Value>,
+    pub(crate) after: Option<Value>,
+}
+
+/// One key on all replicas, over part of a run. A replica that is down keeps its last value until it restarts.
+pub(crate) struct KeyHistory {
+    pub(crate) key: String,
+    /// The replicas that are meant to hold the key.
+    pub(crate) replicas: Vec<NodeId>,
+    /// In event order.
+    pub(crate) changes: Vec<ValueChange>,
+    /// The handlers in which a replica's log grew to the position of the update that is followed.
+    pub(crate) appends: Vec<TraceEvent>,
+    /// The handlers in which that position became durable.
+    pub(crate) syncs: Vec<TraceEvent>,
+    /// False if the budget ran out. Then the absence of a change proves nothing.
+    pub(crate) is_complete: bool,
+    states: Vec<ReplicaState>,
+    cost: usize,
+}
+
+#[derive(Clone, Default)]
+struct ReplicaState {
+    /// Whether the value could be read at least once.
+    is_known: bool,
+    value: Option<Value>,
+    positions: Option<Positions>,
+    hash: Option<u64>,
+}
+
+impl KeyHistory {
+    /// Follows an update from its invocation at least to `through`, and on until all replicas have it or have their final value.
+    pub(crate) fn of_update(run: &Recording<'_>, update: &Operation, through: EventId) -> Self {
+        let position = update.completed.as_ref().map_or(0, |it| it.position);
+        let has_arrived = |value: Option<&Value>| includes(&run.history, value, update);
+        Self::new(run, stored_key(update)).replay(
+            run,
+            update.invoked_by..through,
+            position,
+            &has_arrived,
+        )
+    }
+
+    /// Follows a key from an event until its updates have ended and all replicas have their final value.
+    pub(crate) fn of_key(run: &Recording<'_>, key: &str, from: EventId) -> Self {
+        let last_update = run
+            .history
+            .operations()
+            .rfind(|it| it.is_update() && (it.executes() || &*it.key == key));
+        let through = last_update.map_or(from, |it| run.reply(it).event);
+        Self::new(run, key.to_owned()).replay(run, from..through, 0, &|_| false)
+    }
+
+    /// Follows a key on which the replicas end up differing: that of `culprit`, or else the first one. `None` if the budget runs out.
+    pub(crate) fn of_divergence(run: &Recording<'_>, culprit: Option<&Operation>) -> Option<Self> {
+        let key = culprit
+            .map(|it| &*it.key)
+            .or(run.evidence.divergent_key())?;
+        // Only the last few updates decide the final values.
+        let start = run
+            .history
+            .operations()
+            .rev()
+            .filter(|it| it.is_update() && &*it.key == key)
+            .take(DECIDING_UPDATES)
+            .last();
+        Some(Self::of_key(
+            run,
+            key,
+            start.map_or(EventId(1), |it| it.invoked_by),
+        ))
+        .filter(|it| it.is_complete)
+    }
+
+    /// The values at the end of the run, without a replay.
+    pub(crate) fn new(run: &Recording<'_>, key: String) -> Self {
+        let mut history = Self {
+            replicas: run.replicas_of(&key),
+            key,
+            changes: Vec::new(),
+            appends: Vec::new(),
+            syncs: Vec::new(),
+            is_complete: true,
+            states: vec![ReplicaState::default(); run.scenario.replicas.len()],
+            cost: 0,
+        };
+        history.read_all(run.evidence);
+        history
+    }
+
+    fn replay(
+        mut self,
+        run: &Recording<'_>,
+        events: std::ops::Range<EventId>,
+        position: u64,
+        has_arrived: &dyn Fn(Option<&Value>) -> bool,
+    ) -> Self {
+        let finals = self.states.clone();
+        let mut replay = run.session.fork();
+        replay.seek_event(events.start);
+        let start = replay.evidence().expect("a fork has what its session has");
+        self.read_all(start);
+        let mut seen = start.event_count();
+        let mut checked_changes = None;
+        while replay.step() {
+            let now = replay.evidence().expect("a fork has what its session has");
+            for event in run.between(EventId(seen + 1), EventId(now.event_count())) {
+                if event.took().is_some() && run.is_replica(event.node) {
+                    self.observe(run, now, event, position);
+                }
+            }
+            seen = now.event_count();
+            if seen >= events.end.0
+                && checked_changes.replace(self.changes.len()) != Some(self.changes.len())
+            {
+                let is_final = |id: &NodeId| self.latest(*id) == finals[id.index()].value.as_ref();
+                let is_done = |id: &NodeId| has_arrived(self.latest(*id));
+                if self.replicas.iter().all(is_final) || self.replicas.iter().all(is_done) {
+                    break;
+                }
+            }
+            self.cost += STEP_COST;
+            if self.cost > BUDGET_ROWS {
+                self.is_complete = false;
+                break;
+            }
+        }
+        self
+    }
+
+    fn read_all(&mut self, now: &dyn Evidence) {
+        for index in 0..self.states.len() {
+            let node = NodeId(index as u32);
+            let value = self.read(now, node);
+            self.states[index] = ReplicaState {
+                is_known: value.is_some(),
+                value: value.flatten(),
+                positions: now.positions(node),
+                hash: now.data_hash(node),
+            };
+        }
+    }
+
+    /// The outer `None`: the replica cannot be read.
+    fn read(&mut self, now: &dyn Evidence, node: NodeId) -> Option<Option<Value>> {
+        let rows = now.rows(node)?;
+        self.cost += COPY_COST + rows.len();
+        Some(
+            rows.iter()
+                .find(|(key, _)| key == self.key.as_bytes())
+                .map(|(_, value)| contents::value(value)),
+        )
+    }
+
+    fn observe(
+        &mut self,
+        run: &Recording<'_>,
+        now: &dyn Evidence,
+        handler: TraceEvent,
+        position: u64,
+    ) {
+        let node = handler.node;
+        let (positions, hash) = (now.positions(node), now.data_hash(node));
+        let state = &mut self.states[node.index()];
+        if let (Some(old), Some(new)) = (state.positions, positions) {
+            if old.written < position && position <= new.written {
+                self.appends.push(handler);
+            }
+            if old.durable < position && position <= new.durable {
+                self.syncs.push(handler);
+            }
+        }
+        let applied =
+            |positions: Option<Positions>| positions.map(|it| (it.applied, it.last_epoch));
+        // Reading is slow. Skip it if the replica reports no change; anything unusual, such as installing a copy, leaves a note.
+        let is_unchanged = (positions.is_some() || hash.is_some())
+            && (applied(positions), hash) == (applied(state.positions), state.hash)
+            && !matches!(handler.what, What::Boot { .. })
+            && !run.outputs(handler).any(|it| it.what == What::Note);
+        (state.positions, state.hash) = (positions, hash);
+        if is_unchanged {
+            return;
+        }
+        let Some(after) = self.read(now, node) else {
+            return;
+        };
+        let state = &mut self.states[node.index()];
+        let before = std::mem::replace(&mut state.value, after.clone());
+        if std::mem::replace(&mut state.is_known, true) && before != after {
+            self.changes.push(ValueChange {
+                handler,
+                before,
+                after,
+            });
+        }
+    }
+
+    /// A replica's value where the replay ended.
+    pub(crate) fn latest(&self, node: NodeId) -> Option<&Value> {
+        self.states.get(node.index())?.value.as_ref()
+    }
+
+    /// A replica's value just after an event.
+    pub(crate) fn value(&self, node: NodeId, event: EventId) -> Option<&Value> {
+        self.changes_at(node)
+            .find(|it| it.handler.event > event)
+            .map_or(self.latest(node), |it| it.before.as_ref())
+    }
+
+    pub(crate) fn changes_at(&self, node: NodeId) -> impl DoubleEndedIterator<Item = &ValueChange> {
+        self.changes
+            .iter()
+            .filter(move |it| it.handler.node == node)
+    }
+
+    /// The changes that removed an update from a replica, other than by a later update.
+    pub(crate) fn removals(&self, run: &Recording<'_>, update: &Operation) -> Vec<&ValueChange> {
+        let is_removal = |it: &&ValueChange| {
+            shows(it.before.as_ref(), update) && !includes(&run.history, it.after.as_ref(), update)
+        };
+        self.changes.iter().filter(is_removal).collect()
+    }
+
+    /// Two replicas whose latest values differ.
+    pub(crate) fn differing(&self) -> Option<[NodeId; 2]> {
+        let first = *self.replicas.first()?;
+        let other = self
+            .replicas
+            .iter()
+            .find(|id| self.latest(**id) != self.latest(first))?;
+        Some([first, *other])
+    }
+}

@@ -1,0 +1,361 @@
+//! Evidence: the facts of a finished run from which incidents and their causes are derived.
+//!
+//! The trace records that a message was delivered, but not what it contained. To learn where a write was at some moment, a
+//! [`KeyHistory`] replays part of the run and reads the key from a copy of each replica. This works for every protocol.
+//!
+//! [`Evidence`] is the only part that is compiled once per protocol. [`Recording`] builds the queries on it.
+
+mod key_history;
+mod updates;
+
+use bytes::Bytes;
+use seedbed_protocols::inspect::Positions;
+use seedbed_sim::{EventId, Instant, NodeId};
+
+pub(crate) use key_history::{KeyHistory, ValueChange};
+pub(crate) use updates::{includes, missed_update, shows, stored_key};
+
+use super::core::Core;
+use super::protocol::Hosted;
+use super::{Session, contents, events};
+use crate::failovers::{self, Reign};
+use crate::file::model::Scenario;
+use crate::history::{History, Operation};
+use crate::trace::{TraceEvent, What};
+use crate::view::{FaultView, Window};
+
+/// Random access to a run at its current position. Not a stable interface.
+pub trait Evidence {
+    /// The number of events so far.
+    fn event_count(&self) -> u64;
+    /// An event, if the trace keeps it.
+    fn event(&self, event: EventId) -> Option<TraceEvent>;
+    /// The first event at or after a time.
+    fn first_event_at(&self, at: Instant) -> EventId;
+    /// The number of findings of online checkers so far.
+    fn finding_count(&self) -> usize;
+    /// A replica's log positions, if it is up and has a log.
+    fn positions(&self, node: NodeId) -> Option<Positions>;
+    /// A hash of a replica's data, if its protocol keeps one.
+    fn data_hash(&self, node: NodeId) -> Option<u64>;
+    /// A replica's data, read from a copy. `None` if it is down or its disk fails.
+    fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>>;
+    /// Who led when, by partition.
+    fn reigns(&self) -> Vec<&[Reign]>;
+    /// The first key on which the replicas differ at the end.
+    fn divergent_key(&self) -> Option<&str>;
+}
+
+impl<P: Hosted> Evidence for Core<P> {
+    fn event_count(&self) -> u64 {
+        self.world.trace().count()
+    }
+
+    fn event(&self, event: EventId) -> Option<TraceEvent> {
+        let record = self.world.trace().get(event)?;
+        Some(events::trace_event(self, event, record))
+    }
+
+    fn first_event_at(&self, at: Instant) -> EventId {
+        self.world.trace().first_at(at)
+    }
+
+    fn finding_count(&self) -> usize {
+        self.anomalies.len()
+    }
+
+    fn positions(&self, node: NodeId) -> Option<Positions> {
+        self.world.process(node)?.positions()
+    }
+
+    fn data_hash(&self, node: NodeId) -> Option<u64> {
+        self.world.process(node)?.held()
+    }
+
+    fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>> {
+        let mut process = self.world.process(node)?.clone();
+        let mut disk = self.world.disk(node).clone();
+        disk.disarm_crash();
+        process.contents(&mut disk)
+    }
+
+    fn reigns(&self) -> Vec<&[Reign]> {
+        self.reigns.iter().map(super::reigns::Reigns::all).collect()
+    }
+
+    fn divergent_key(&self) -> Option<&str> {
+        Some(&self.divergence.as_ref()?.first.first()?.key)
+    }
+}
+
+/// A finished run with its whole trace.
+pub(crate) struct Recording<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) session: &'a dyn Session,
+    pub(crate) evidence: &'a dyn Evidence,
+    pub(crate) history: History,
+    /// The faults that began.
+    pub(crate) faults: Vec<FaultView>,
+    pub(crate) last: TraceEvent,
+    reigns: Vec<Vec<&'a Reign>>,
+}
+
+/// A leader and a later one.
+#[derive(Clone, Copy)]
+pub(crate) struct Succession<'a> {
+    pub(crate) old: &'a Reign,
+    pub(crate) new: &'a Reign,
+}
+
+impl<'a> Recording<'a> {
+    /// `None` if the session keeps no trace.
+    pub(crate) fn new(scenario: &'a Scenario, session: &'a dyn Session) -> Option<Self> {
+        let evidence = session.evidence()?;
+        let last = evidence.event(EventId(evidence.event_count()))?;
+        let mut faults = session.view(Window::plain(last.at, last.at)).faults;
+        faults.retain(|fault| fault.id.is_some());
+        let reigns = evidence
+            .reigns()
+            .into_iter()
+            .map(failovers::by_epoch)
+            .collect();
+        Some(Self {
+            scenario,
+            session,
+            evidence,
+            history: session.history(),
+            faults,
+            last,
+            reigns,
+        })
+    }
+
+    /// An event of this run; the last one for a number beyond the end.
+    pub(crate) fn event(&self, event: EventId) -> TraceEvent {
+        self.evidence.event(event).unwrap_or(self.last)
+    }
+
+    /// The first event at or after a time.
+    pub(crate) fn event_at(&self, at: Instant) -> TraceEvent {
+        self.event(self.evidence.first_event_at(at))
+    }
+
+    /// The events from one to another, both included.
+    pub(crate) fn between(
+        &self,
+        from: EventId,
+        to: EventId,
+    ) -> impl DoubleEndedIterator<Item = TraceEvent> {
+        (from.0.max(1)..to.0 + 1).map(|number| self.event(EventId(number)))
+    }
+
+    /// The events of one instant.
+    pub(crate) fn events_at(&self, at: Instant) -> impl Iterator<Item = TraceEvent> {
+        self.between(self.evidence.first_event_at(at), self.last.event)
+            .take_while(move |it| it.at == at)
+    }
+
+    /// An event, its cause, the cause of that, and so on.
+    pub(crate) fn ancestors(&self, event: EventId) -> impl Iterator<Item = TraceEvent> {
+        std::iter::successors(self.evidence.event(event), |it| {
+            self.evidence.event(it.cause)
+        })
+    }
+
+    /// The sends, notes and replies of a handler.
+    pub(crate) fn outputs(&self, handler: TraceEvent) -> impl Iterator<Item = TraceEvent> {
+        let end = handler.at + handler.took().unwrap_or_default();
+        self.between(handler.event, self.last.event)
+            .take_while(move |it| it.at <= end)
+            .filter(move |it| it.cause == handler.event && it.took().is_none())
+    }
+
+    /// The last crash or halt of a node before an event.
+    pub(crate) fn last_stop(&self, node: NodeId, before: EventId) -> Option<TraceEvent> {
+        self.between(EventId(1), before).rfind(|it| {
+            it.node == node && matches!(it.what, What::Crash { .. } | What::Halt { .. })
+        })
+    }
+
+    /// The event at which a fault began.
+    pub(crate) fn fault_start(&self, view: &FaultView) -> TraceEvent {
+        self.events_at(view.from)
+            .find(|it| matches!(it.what, What::Fault { fault } if Some(fault) == view.id))
+            .unwrap_or_else(|| self.event_at(view.from))
+    }
+
+    pub(crate) fn node(&self, name: &str) -> Option<NodeId> {
+        self.scenario
+            .node_ids()
+            .find(|id| self.scenario.name(*id) == name)
+    }
+
+    pub(crate) fn is_replica(&self, node: NodeId) -> bool {
+        self.scenario.replica(node).is_some()
+    }
+
+    /// The replicas that are meant to hold a key.
+    pub(crate) fn replicas_of(&self, key: &str) -> Vec<NodeId> {
+        if let Some(placement) = self
+            .scenario
+            .cluster
+            .protocol
+            .family()
+            .placement(self.scenario)
+        {
+            return placement(key);
+        }
+        let covers = |id: &NodeId| {
+            let range = contents::keys_of(self.scenario, *id);
+            &*range.from <= key && range.to.is_none_or(|to| key < &*to)
+        };
+        self.scenario
+            .node_ids()
+            .take(self.scenario.replicas.len())
+            .filter(covers)
+            .collect()
+    }
+
+    /// The event at which an operation ended.
+    pub(crate) fn reply(&self, operation: &Operation) -> TraceEvent {
+        operation
+            .completed
+            .as_ref()
+            .map_or(self.last, |it| self.event(it.by))
+    }
+
+    /// The send of the message that completed an operation.
+    pub(crate) fn answer(&self, operation: &Operation) -> Option<TraceEvent> {
+        let send = self.ancestors(self.reply(operation).event).nth(2)?;
+        (operation.is_ok() && matches!(send.what, What::Send { .. })).then_some(send)
+    }
+
+    /// The events that an operation caused until it ended.
+    pub(crate) fn descendants(&self, operation: &Operation) -> Vec<TraceEvent> {
+        let mut found = vec![self.event(operation.invoked_by)];
+        for event in self.between(operation.invoked_by, self.reply(operation).event) {
+            if found
+                .binary_search_by_key(&event.cause, |it| it.event)
+                .is_ok()
+            {
+                found.push(event);
+            }
+        }
+        found
+    }
+
+    /// The first handler of an operation on the node that was in charge of it: the client if that asked several replicas at once,
+    /// or else the replica that answered.
+    pub(crate) fn coordination(&self, operation: &Operation) -> Option<TraceEvent> {
+        let answer = self.answer(operation)?;
+        let client = self.reply(operation).node;
+        let fans_out = |handler: TraceEvent| {
+            self.outputs(handler)
+                .filter(|it| matches!(it.what, What::Send { .. }))
+                .count()
+                > 1
+        };
+        let handlers: Vec<_> = self
+            .descendants(operation)
+            .into_iter()
+            .filter(|it| it.took().is_some())
+            .collect();
+        let node = if handlers.iter().any(|it| it.node == client && fans_out(*it)) {
+            client
+        } else {
+            answer.node
+        };
+        handlers.into_iter().find(|it| it.node == node)
+    }
+
+    /// The sends of the replicas' answers on which an operation's result rests: one, or those of a quorum.
+    pub(crate) fn responses(&self, operation: &Operation) -> Vec<TraceEvent> {
+        let Some(answer) = self.answer(operation).filter(|it| self.is_replica(it.node)) else {
+            return Vec::new();
+        };
+        // Where keys are not placed on some of the replicas, a replica answers from its own data.
+        let has_quorums = self
+            .scenario
+            .cluster
+            .protocol
+            .family()
+            .placement(self.scenario)
+            .is_some();
+        let Some(coordinator) = self.coordination(operation).filter(|_| has_quorums) else {
+            return vec![answer];
+        };
+        let decided = if coordinator.node == answer.node {
+            answer
+        } else {
+            self.reply(operation)
+        };
+        let mut responses: Vec<TraceEvent> = Vec::new();
+        for event in self.descendants(operation) {
+            if let What::Deliver { from, .. } = event.what
+                && event.node == coordinator.node
+                && event.event < decided.event
+                && self.is_replica(from)
+                && responses.iter().all(|it| it.node != from)
+            {
+                responses.push(self.event(event.cause));
+            }
+        }
+        // A sync that serves several writes has only one of them as its cause, so the last answer may be no descendant.
+        let counts = coordinator.node != answer.node
+            || self.replicas_of(&operation.key).contains(&answer.node);
+        if counts && responses.iter().all(|it| it.node != answer.node) {
+            responses.push(answer);
+        }
+        responses
+    }
+
+    /// The event at which a replica began to lead.
+    pub(crate) fn promotion(&self, reign: &Reign) -> TraceEvent {
+        self.leader_event(reign, reign.from)
+    }
+
+    /// The event at which it stopped.
+    pub(crate) fn demotion(&self, reign: &Reign) -> Option<TraceEvent> {
+        Some(self.leader_event(reign, reign.to?))
+    }
+
+    fn leader_event(&self, reign: &Reign, at: Instant) -> TraceEvent {
+        let node = self.node(&reign.leader);
+        let Some(handler) = self.events_at(at).find(|it| Some(it.node) == node) else {
+            return self.event_at(at);
+        };
+        self.outputs(handler)
+            .find(|it| it.what == What::Note)
+            .unwrap_or(handler)
+    }
+
+    /// The failover that lost an acknowledged update.
+    pub(crate) fn losing_failover(&self, update: &Operation) -> Option<Succession<'a>> {
+        let (old, new) = self
+            .reigns
+            .iter()
+            .find_map(|reigns| failovers::lost_between(reigns, update))?;
+        Some(Succession { old, new })
+    }
+
+    /// The reign in which a replica handled an event, and the next reign that could acknowledge writes.
+    pub(crate) fn succession(&self, event: TraceEvent) -> Option<Succession<'a>> {
+        let name = self.scenario.name(event.node);
+        self.reigns.iter().find_map(|reigns| {
+            let index = reigns.iter().position(|it| {
+                &*it.leader == name && it.from <= event.at && it.to.is_none_or(|to| event.at < to)
+            })?;
+            let new = reigns[index + 1..].iter().find(|it| it.able_at.is_some())?;
+            Some(Succession {
+                old: reigns[index],
+                new,
+            })
+        })
+    }
+
+    /// The two leaders, if an operation was answered by one that had already been replaced.
+    pub(crate) fn answered_by_deposed(&self, operation: &Operation) -> Option<Succession<'a>> {
+        let answer = self.answer(operation)?;
+        self.succession(answer).filter(|it| it.new.from < answer.at)
+    }
+}

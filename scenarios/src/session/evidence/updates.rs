@@ -1,0 +1,74 @@
+//! What a value says about the updates that produced it.
+
+use crate::history::{Function, History, Operation, OperationId, Source, Value};
+
+/// How many operations before a read are searched for an update that its witness does not name.
+const LOOKBACK_OPERATIONS: u32 = 2_000;
+
+/// The key that an update changes. For a create, it ends with the assigned number.
+pub(crate) fn stored_key(update: &Operation) -> String {
+    match (&update.function, update.returned()) {
+        (Function::Create(_), Some(Value::Text(number))) => format!("{}/{number}", update.key),
+        (Function::Create(_), Some(number)) => format!("{}/{number}", update.key),
+        _ => update.key.to_string(),
+    }
+}
+
+/// The siblings or elements of a value, or the value itself.
+fn parts(value: Option<&Value>) -> &[Value] {
+    value.map_or(&[], |it| it.as_list().unwrap_or(std::slice::from_ref(it)))
+}
+
+/// Whether a value shows the effect of an update. Always false for additions and statements, which leave no recognisable value.
+pub(crate) fn shows(value: Option<&Value>, update: &Operation) -> bool {
+    match &update.function {
+        Function::Write(new)
+        | Function::CompareAndSet { new, .. }
+        | Function::Create(new)
+        | Function::Insert(new)
+        | Function::Append(new) => parts(value).contains(new),
+        Function::Remove(element) => !parts(value).contains(element),
+        Function::Delete => value.is_none(),
+        _ => false,
+    }
+}
+
+/// Whether a value shows an update, or a write that began after the update had taken effect.
+pub(crate) fn includes(history: &History, value: Option<&Value>, update: &Operation) -> bool {
+    shows(value, update)
+        || parts(value)
+            .iter()
+            .filter_map(|part| history.find_write(history.key_id(update.id), part))
+            .any(|write| history.surely_before(update.id, write))
+}
+
+/// The update that a read should have seen, given the operations of a checker's witness.
+pub(crate) fn missed_update<'a>(
+    history: &'a History,
+    read: &Operation,
+    witness: &[OperationId],
+) -> Option<&'a Operation> {
+    if read.function != Function::Read || !read.is_ok() {
+        return None;
+    }
+    let is_missed = |update: &&Operation| {
+        update.is_update()
+            && !matches!(update.function, Function::Add(_) | Function::Execute(_))
+            && update.key == read.key
+            && !includes(history, read.returned(), update)
+    };
+    let named = witness.iter().map(|id| match history.source(*id) {
+        Some(Source::Write(write)) if !history.operation(*id).is_update() => {
+            history.operation(write)
+        }
+        _ => history.operation(*id),
+    });
+    named.filter(is_missed).max_by_key(|it| it.id).or_else(|| {
+        (read.id.0.saturating_sub(LOOKBACK_OPERATIONS)..read.id.0)
+            .map(|id| history.operation(OperationId(id)))
+            .rfind(|it| {
+                it.key == read.key && it.is_update() && history.surely_before(it.id, read.id)
+            })
+            .filter(is_missed)
+    })
+}

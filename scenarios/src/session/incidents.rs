@@ -1,0 +1,408 @@
+//! Incidents: a run's findings, grouped by what went wrong and moved to the moment it went wrong.
+//!
+//! A finding about a reply needs only the history, however many there are. A finding about the final contents needs a replay of its
+//! key, but each final checker has at most one. Failovers add the writes that they lost, whether or not a checker noticed.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use seedbed_sim::{EventId, Fault, Instant};
+
+use super::Session;
+use super::evidence::{KeyHistory, Recording, Succession, includes, missed_update, shows};
+use crate::checkers::Terms;
+use crate::checkers::story::{object, the_update};
+use crate::file::model::Scenario;
+use crate::history::{Function, Operation, Value};
+use crate::measures;
+use crate::trace::{TraceEvent, What};
+use crate::view::{AnomalyView, IncidentKind, IncidentView};
+
+/// Where an incident belongs.
+#[derive(Clone, Copy)]
+struct Moment<'a> {
+    kind: IncidentKind,
+    event: TraceEvent,
+    operation: Option<&'a Operation>,
+}
+
+struct Collector<'a> {
+    run: &'a Recording<'a>,
+    incidents: BTreeMap<(EventId, Option<IncidentKind>), IncidentView>,
+}
+
+/// The incidents of a finished run, sorted by event.
+pub(super) fn incidents(scenario: &Scenario, session: &dyn Session) -> Vec<Arc<IncidentView>> {
+    let Some(run) = Recording::new(scenario, session) else {
+        return Vec::new();
+    };
+    let mut collector = Collector {
+        run: &run,
+        incidents: BTreeMap::new(),
+    };
+    for finding in session.findings() {
+        collector.add_finding(finding);
+    }
+    collector.add_failover_losses();
+    collector.add_outages();
+    collector.incidents.into_values().map(Arc::new).collect()
+}
+
+/// The name of a checker, given a guarantee's label with its terms.
+pub(crate) fn checker_name(guarantee: &str) -> &str {
+    guarantee.split(' ').next().unwrap_or(guarantee)
+}
+
+impl Collector<'_> {
+    fn add(&mut self, moment: Moment<'_>, summary: &str) -> &mut IncidentView {
+        // Findings about one reply are one incident, whatever their checkers call it.
+        let is_reply = matches!(moment.event.what, What::Reply { .. });
+        let key = (moment.event.event, (!is_reply).then_some(moment.kind));
+        self.incidents.entry(key).or_insert_with(|| IncidentView {
+            at: moment.event.at,
+            event: moment.event.event,
+            kind: moment.kind,
+            title: moment.kind.title().to_owned(),
+            summary: summary.to_owned(),
+            guarantees: Vec::new(),
+            anomaly: None,
+            operation: moment.operation.map(|it| it.id),
+        })
+    }
+
+    fn add_finding(&mut self, finding: Arc<AnomalyView>) {
+        let moment = locate(self.run, &finding);
+        if let (IncidentKind::StaleRead, Some(read)) = (moment.kind, moment.operation) {
+            self.add_split_brain(read);
+        }
+        let incident = self.add(moment, &finding.summary);
+        if !incident.guarantees.contains(&finding.guarantee) {
+            incident.guarantees.push(finding.guarantee.clone());
+        }
+        incident.anomaly.get_or_insert(finding);
+    }
+
+    /// Two leaders overlap in many correct failovers. It is an incident only if the old one gave a wrong answer.
+    fn add_split_brain(&mut self, victim: &Operation) {
+        let Some(Succession { old, new }) = self.run.answered_by_deposed(victim) else {
+            return;
+        };
+        let moment = Moment {
+            kind: IncidentKind::SplitBrain,
+            event: self.run.promotion(new),
+            operation: Some(victim),
+        };
+        self.add(
+            moment,
+            &format!(
+                "{} took over, but {} went on serving clients as leader",
+                new.leader, old.leader
+            ),
+        );
+    }
+
+    fn add_failover_losses(&mut self) {
+        let run = self.run;
+        let mut counts: BTreeMap<EventId, u64> = BTreeMap::new();
+        for update in run.history.operations() {
+            let Some(failover) = run.losing_failover(update) else {
+                continue;
+            };
+            self.add_split_brain(update);
+            let moment = lost_in_failover(run, update, failover);
+            let count = counts.entry(moment.event.event).or_default();
+            *count += 1;
+            let lost = match *count {
+                1 => format!("{} ({})", the_update(update), object(update)),
+                count => format!("{count} writes"),
+            };
+            self.add(moment, "").summary = format!(
+                "the failover to {} lost {lost} that {} had acknowledged",
+                failover.new.leader, failover.old.leader
+            );
+        }
+    }
+
+    /// The availability checker proves only the first outage over its limit.
+    fn add_outages(&mut self) {
+        let run = self.run;
+        for expectation in &run.scenario.expectations {
+            let Some(limit) = expectation.terms.outage else {
+                continue;
+            };
+            let label = expectation.terms.label(expectation.check);
+            for outage in measures::outages(&run.history) {
+                if outage.length() > limit
+                    && let Some(moment) = outage_start(run, outage.from)
+                {
+                    let incident = self.add(
+                        moment,
+                        &format!("no request was served for {}", outage.length()),
+                    );
+                    if !incident.guarantees.contains(&label) {
+                        incident.guarantees.push(label.clone());
+                    }
+                }
+            }
+        }
+    }
+}
+
+fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
+    let witness = || {
+        finding
+            .operations
+            .iter()
+            .map(|id| run.history.operation(*id))
+    };
+    let culprit = witness().next_back();
+    let at_reply = |kind| Moment {
+        kind,
+        event: culprit.map_or_else(|| run.event_at(finding.at), |it| run.reply(it)),
+        operation: culprit,
+    };
+    // If a replay finds nothing better, the culprit's reply is the last moment that is known to matter.
+    let at = |kind, event: Option<TraceEvent>| {
+        let reply = at_reply(kind);
+        Moment {
+            event: event.unwrap_or(reply.event),
+            ..reply
+        }
+    };
+    match (checker_name(&finding.guarantee), culprit) {
+        ("convergence" | "no-divergent-handler", _) => {
+            at(IncidentKind::Divergence, divergence(run, culprit))
+        }
+        ("liveness", _) => at(IncidentKind::NoRecovery, Some(failed_recovery(run))),
+        ("availability", _) => measures::outages(&run.history)
+            .iter()
+            .find(|it| it.to == finding.at)
+            .and_then(|it| outage_start(run, it.from))
+            .or_else(|| Some(unserved(run, witness().min_by_key(|it| it.id)?)))
+            .unwrap_or_else(|| at_reply(IncidentKind::Outage)),
+        (check @ ("durability" | "no-duplicated-effect"), Some(last)) => {
+            let is_counter = witness().any(|it| matches!(it.function, Function::Add(_)));
+            let excess = is_counter.then(|| overcount(run, &last.key)).flatten();
+            if excess.is_some() || check != "durability" {
+                at(IncidentKind::DuplicatedEffect, excess)
+            } else if last.is_ok() && !is_counter {
+                loss(run, last)
+            } else {
+                let key = KeyHistory::of_key(run, &last.key, last.invoked_by);
+                let stored = key.changes.iter().find(|it| shows(it.after.as_ref(), last));
+                at(IncidentKind::UnexpectedResult, stored.map(|it| it.handler))
+            }
+        }
+        ("no-resurrected-delete", Some(last)) => {
+            loss(run, witness().rfind(|it| it.is_update()).unwrap_or(last))
+        }
+        ("no-discarded-conflict", Some(last)) => {
+            let end = KeyHistory::new(run, last.key.to_string());
+            let kept = if last.is_update() {
+                end.replicas.first().and_then(|id| end.latest(*id))
+            } else {
+                last.returned()
+            };
+            loss(run, witness().find(|it| !shows(kept, it)).unwrap_or(last))
+        }
+        ("no-sibling-explosion", Some(last)) => {
+            let limit = terms(run, finding).siblings;
+            at(
+                IncidentKind::TooManySiblings,
+                limit.and_then(|limit| sibling_excess(run, &last.key, limit)),
+            )
+        }
+        ("no-split-brain", _) => witness()
+            .find_map(|it| {
+                let event = run.promotion(run.answered_by_deposed(it)?.new);
+                Some(Moment {
+                    kind: IncidentKind::SplitBrain,
+                    event,
+                    operation: Some(it),
+                })
+            })
+            .unwrap_or_else(|| at_reply(IncidentKind::SplitBrain)),
+        ("no-lost-update", _) => at_reply(IncidentKind::LostUpdate),
+        ("no-reused-number", _) => at_reply(IncidentKind::ReusedNumber),
+        (_, Some(last)) if missed_update(&run.history, last, &finding.operations).is_some() => {
+            at_reply(IncidentKind::StaleRead)
+        }
+        (_, Some(last))
+            if last.is_ok() && matches!(last.function, Function::CompareAndSet { .. }) =>
+        {
+            at_reply(IncidentKind::ConflictingWrites)
+        }
+        _ => at_reply(IncidentKind::UnexpectedResult),
+    }
+}
+
+fn terms(run: &Recording<'_>, finding: &AnomalyView) -> Terms {
+    run.scenario
+        .expectations
+        .iter()
+        .find(|it| it.terms.label(it.check) == finding.guarantee)
+        .map_or_else(Terms::default, |it| it.terms)
+}
+
+/// When an acknowledged update was lost.
+fn loss<'a>(run: &Recording<'_>, update: &'a Operation) -> Moment<'a> {
+    if let Some(failover) = run.losing_failover(update) {
+        return lost_in_failover(run, update, failover);
+    }
+    let key = KeyHistory::of_key(run, &update.key, update.invoked_by);
+    let mut removals = key.removals(run, update);
+    removals.retain(|it| !includes(&run.history, key.latest(it.handler.node), update));
+    let is_undone =
+        matches!(update.function, Function::Delete | Function::Remove(_)) && !removals.is_empty();
+    // A delete is undone when the value first returns. A write is lost with its last copy.
+    let removal = if is_undone {
+        removals.first()
+    } else {
+        removals.last()
+    };
+    let event = match removal.map(|it| it.handler) {
+        Some(boot) if matches!(boot.what, What::Boot { .. }) && !is_undone => {
+            run.last_stop(boot.node, boot.event)
+        }
+        Some(handler) => Some(handler),
+        None => skipped(run, update).or_else(|| wiped_acknowledger(run, update)),
+    };
+    Moment {
+        kind: if is_undone {
+            IncidentKind::UndoneDelete
+        } else {
+            IncidentKind::LostWrite
+        },
+        event: event.unwrap_or_else(|| run.reply(update)),
+        operation: Some(update),
+    }
+}
+
+/// The handler in which a replica's log passed an update that the replica never applied.
+fn skipped(run: &Recording<'_>, update: &Operation) -> Option<TraceEvent> {
+    let key = KeyHistory::of_update(run, update, run.last.event);
+    key.appends
+        .iter()
+        .copied()
+        .find(|it| key.is_complete && !includes(&run.history, key.latest(it.node), update))
+}
+
+/// The loss of the disk of a node that acknowledged an update in place of the key's replicas.
+fn wiped_acknowledger(run: &Recording<'_>, update: &Operation) -> Option<TraceEvent> {
+    let replicas = run.replicas_of(&update.key);
+    let reply = run.reply(update);
+    let stand_ins: Vec<_> = run
+        .responses(update)
+        .iter()
+        .map(|it| it.node)
+        .filter(|it| !replicas.contains(it))
+        .collect();
+    run.faults
+        .iter()
+        .filter(|it| {
+            it.from >= reply.at
+                && matches!(it.fault, Fault::Replace { node } if stand_ins.contains(&node))
+        })
+        .max_by_key(|it| it.from)
+        .map(|it| run.fault_start(it))
+}
+
+fn lost_in_failover<'a>(
+    run: &Recording<'_>,
+    update: &'a Operation,
+    failover: Succession<'_>,
+) -> Moment<'a> {
+    // What the old leader accepts after the promotion survives until it steps down.
+    let event = if run
+        .answer(update)
+        .is_some_and(|it| it.at > failover.new.from)
+    {
+        run.demotion(failover.old)
+            .unwrap_or_else(|| run.reply(update))
+    } else {
+        run.promotion(failover.new)
+    };
+    Moment {
+        kind: IncidentKind::LostWrite,
+        event,
+        operation: Some(update),
+    }
+}
+
+fn divergence(run: &Recording<'_>, culprit: Option<&Operation>) -> Option<TraceEvent> {
+    let key = KeyHistory::of_divergence(run, culprit)?;
+    let pair = key.differing()?;
+    Some(
+        key.changes
+            .iter()
+            .rfind(|it| pair.contains(&it.handler.node))?
+            .handler,
+    )
+}
+
+/// The first handler after which a counter exceeded all additions requested until then.
+fn overcount(run: &Recording<'_>, key: &str) -> Option<TraceEvent> {
+    let mut operations = run
+        .history
+        .operations()
+        .filter(|it| &*it.key == key)
+        .peekable();
+    let changes = KeyHistory::of_key(run, key, operations.peek()?.invoked_by).changes;
+    let mut requested = 0_i64;
+    for change in changes {
+        while let Some(operation) = operations.next_if(|it| it.invoked_by < change.handler.event) {
+            if let Function::Add(amount @ 1..) = operation.function {
+                requested = requested.saturating_add(amount);
+            }
+        }
+        if change.after.as_ref().and_then(Value::as_int) > Some(requested) {
+            return Some(change.handler);
+        }
+    }
+    None
+}
+
+fn sibling_excess(run: &Recording<'_>, key: &str, limit: u64) -> Option<TraceEvent> {
+    KeyHistory::of_key(run, key, EventId(1))
+        .changes
+        .iter()
+        .find(|it| {
+            it.after
+                .as_ref()
+                .and_then(Value::as_list)
+                .is_some_and(|all| all.len() as u64 > limit)
+        })
+        .map(|it| it.handler)
+}
+
+fn outage_start<'a>(run: &'a Recording<'_>, from: Instant) -> Option<Moment<'a>> {
+    let first = run
+        .history
+        .operations()
+        .find(|it| !it.is_ok() && run.reply(it).at >= from)?;
+    let mut moment = unserved(run, first);
+    // Others may have been served while this request was already waiting.
+    if moment.event.at < from {
+        moment.event = run.event_at(from);
+    }
+    Some(moment)
+}
+
+fn unserved<'a>(run: &Recording<'_>, request: &'a Operation) -> Moment<'a> {
+    Moment {
+        kind: IncidentKind::Outage,
+        event: run.event(request.invoked_by),
+        operation: Some(request),
+    }
+}
+
+/// The first halt of a replica that is down at the end, or else the moment at which all faults were lifted.
+fn failed_recovery(run: &Recording<'_>) -> TraceEvent {
+    run.between(EventId(1), run.last.event)
+        .find(|it| {
+            matches!(it.what, What::Halt { .. })
+                && run.is_replica(it.node)
+                && run.evidence.rows(it.node).is_none()
+        })
+        .unwrap_or_else(|| run.event_at(Instant::ZERO + run.scenario.duration))
+}
