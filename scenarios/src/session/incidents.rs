@@ -363,16 +363,18 @@ fn overcount(run: &Recording<'_>, key: &str) -> Option<TraceEvent> {
 }
 
 fn sibling_excess(run: &Recording<'_>, key: &str, limit: u64) -> Option<TraceEvent> {
-    KeyHistory::of_key(run, key, EventId(1))
-        .changes
-        .iter()
-        .find(|it| {
-            it.after
-                .as_ref()
-                .and_then(Value::as_list)
-                .is_some_and(|all| all.len() as u64 > limit)
-        })
-        .map(|it| it.handler)
+    let exceeds = |value: Option<&Value>| {
+        value
+            .and_then(Value::as_list)
+            .is_some_and(|all| all.len() as u64 > limit)
+    };
+    let key = KeyHistory::of_key_until(run, key, EventId(1)..EventId(1), &exceeds);
+    Some(
+        key.changes
+            .iter()
+            .find(|it| exceeds(it.after.as_ref()))?
+            .handler,
+    )
 }
 
 fn outage_start<'a>(run: &'a Recording<'_>, from: Instant) -> Option<Moment<'a>> {

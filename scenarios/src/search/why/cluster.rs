@@ -5,7 +5,7 @@ use seedbed_sim::{Fault, Instant, NodeId};
 use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{Propagation, delivery_behind, is_clock_fault, stops};
 use crate::checkers::story::{quote_or_nothing, the_update};
-use crate::session::evidence::{KeyHistory, Succession, ValueChange, shows};
+use crate::session::evidence::{KeyHistory, Succession, shows};
 use crate::trace::{TraceEvent, What};
 
 impl Narrative<'_> {
@@ -26,14 +26,14 @@ impl Narrative<'_> {
         );
         let answer = run.answer(victim)?;
         let (verb, harm) = if victim.is_update() {
-            ("acknowledge", "which was then lost")
+            ("acknowledge", ", which was then lost")
         } else {
-            ("answer", "with stale data")
+            ("answer", " with stale data")
         };
         let what = format!("{} by {}", the_update(victim), self.client(victim));
         self.because(
             Some(answer),
-            format!("{old} went on to {verb} {what}, {harm}."),
+            format!("{old} went on to {verb} {what}{harm}."),
         );
         self.step(answer, format!("{old} {verb}s {what}"));
         self.unnoticed_promotion(leaders, answer)
@@ -52,9 +52,7 @@ impl Narrative<'_> {
             format!("{} becomes leader in epoch {}", new.leader, new.epoch),
         );
         self.mention_obstacles(promotion.node, answer.node, promotion.at, answer.at);
-        self.mention_faults(promotion.at, answer.at, &|it| {
-            is_clock_fault(&it.fault) && it.fault.nodes() == [answer.node]
-        });
+        self.mention_slow_clock(answer.node, promotion.at, answer.at);
         self.step(
             self.run.demotion(old)?,
             format!("{} stops leading", old.leader),
@@ -92,29 +90,26 @@ impl Narrative<'_> {
                 "{a} and {b} applied two writes to {} in opposite orders, and each kept the one it applied last: {value_a} on {a}, {value_b} on {b}.",
                 key.key
             ));
-        } else if let Some(newest) = writes.into_iter().flatten().max_by_key(|it| it.id) {
-            // The write to follow is one that the other replica never held.
-            let (write, node) = [(writes[0], 1), (writes[1], 0)]
-                .into_iter()
-                .filter_map(|(write, other)| Some((write?, other)))
-                .filter(|(_, other)| !once_held(pair[*other], pair[1 - other]))
-                .max_by_key(|(write, _)| write.id)
-                .map_or((newest, None), |(write, other)| (write, Some(pair[other])));
+        } else if let Some(write) = writes.into_iter().flatten().max_by_key(|it| it.id) {
+            let node = pair.into_iter().find(|it| !shows(key.latest(*it), write))?;
             let spread = Propagation::follow(run, write, run.last.event)?;
-            return match node {
-                Some(node) => {
-                    self.never_applied(&spread, node);
-                    Some(())
-                }
-                None => self.removed(&spread, spread.key.removals(run, write).last()?),
+            return match spread
+                .key
+                .removals(run, write)
+                .iter()
+                .rfind(|it| it.handler.node == node)
+            {
+                Some(removal) => self.removed(&spread, removal),
+                None => self.never_applied(&spread, node),
             };
         } else {
             let [full_a, full_b] = pair.map(|it| {
-                key.latest(it)
-                    .map_or("nothing".to_owned(), ToString::to_string)
+                key.latest(it).map_or("nothing".to_owned(), |value| {
+                    format!("{:?}", value.to_string())
+                })
             });
-            let input = self.common_statement(&last_changes).unwrap_or_default();
-            self.because(moment, format!("{a} and {b} computed different values of {}{input}: {full_a} on {a}, {full_b} on {b}.", key.key));
+            let input = self.last_statement().unwrap_or_default();
+            self.because(moment, format!("{a} and {b} arrived at different values of {}{input}: {full_a} on {a}, {full_b} on {b}.", key.key));
         }
         for change in last_changes.into_iter().flatten() {
             self.quote_notes(change.handler);
@@ -122,23 +117,16 @@ impl Narrative<'_> {
         Some(())
     }
 
-    /// ` from the execution of …`, if one statement caused all these changes.
-    fn common_statement(&mut self, changes: &[Option<&ValueChange>]) -> Option<String> {
+    /// ` after "DELETE …"`, if a statement caused the incident's event.
+    fn last_statement(&mut self) -> Option<String> {
         let run = self.run;
-        let mut roots = changes
-            .iter()
-            .flatten()
-            .map(|it| run.ancestors(it.handler.event).last());
-        let root = roots.next()??;
+        let root = run.ancestors(self.incident.event).last()?;
         let operation = run
             .history
             .operations()
             .find(|it| it.invoked_by == root.event && it.executes())?;
         self.step_invocation(operation);
-        let statement = operation.function.argument()?;
-        roots
-            .all(|it| it == Some(root))
-            .then(|| format!(" from the same statement, {statement}"))
+        Some(format!(" after \"{}\"", operation.function.argument()?))
     }
 
     pub(super) fn outage(&mut self) -> Option<()> {
@@ -159,7 +147,7 @@ impl Narrative<'_> {
         let events = run.descendants(request);
         if let Some(drop) = events
             .iter()
-            .find(|it| matches!(it.what, What::Drop { .. }))
+            .find(|it| matches!(it.what, What::Drop { from, .. } if from == failed.node))
         {
             self.dropped(request, *drop);
         } else {

@@ -1,11 +1,12 @@
 //! Reruns with one change each, and what they show about an incident.
 
-use seedbed_sim::{EventId, Instant, Kind, MessageName, Seed};
+use seedbed_sim::{EventId, Fault, Instant, Kind, MessageName, Seed};
 
 use super::narrative::{Narrative, plain, time};
 use super::{Progress, investigate};
 use crate::checkers::story::quote_or_nothing;
 use crate::file::model::Scenario;
+use crate::file::{edit, write};
 use crate::history::{History, Operation};
 use crate::nemesis;
 use crate::search::shrink::{delivered_at_once, other_designs};
@@ -131,19 +132,15 @@ fn candidates(narrative: &Narrative<'_>, seed: Seed) -> Vec<Vec<Candidate>> {
             .late_message
             .and_then(|send| without_delay(narrative, send)),
     );
+    single.extend(suggested(scenario));
     single.extend(without_faults(narrative, seed));
-    //SUGG
     let mut all: Vec<Vec<Candidate>> = single.into_iter().map(|it| vec![it]).collect();
     for values in other_designs(scenario) {
         all.push(
             values
                 .into_iter()
                 .map(|other| Candidate {
-                    condition: format!(
-                        "With {} = {}",
-                        other.setting,
-                        other.value.trim_matches('"')
-                    ),
+                    condition: format!("With {} = {}", other.setting, other.value),
                     scenario: other.scenario,
                     is_suspect: false,
                 })
@@ -205,6 +202,31 @@ fn without_delay(narrative: &Narrative<'_>, send: TraceEvent) -> Option<Candidat
     })
 }
 
+/// The scenario's suggestions. Some are not meant to help, so only those that do are reported.
+fn suggested(scenario: &Scenario) -> Vec<Candidate> {
+    let text = write(scenario);
+    scenario
+        .suggestions
+        .iter()
+        .filter_map(|suggestion| {
+            let (_, changed) = edit::apply("rerun", &text, &suggestion.set).ok()?;
+            let condition = match suggestion.set.as_slice() {
+                [only] if !only.ends_with('=') && !only.contains('{') => format!(
+                    "With {} (\"{}\")",
+                    only.replacen('=', " = ", 1),
+                    suggestion.title
+                ),
+                _ => format!("With the change \"{}\"", suggestion.title),
+            };
+            Some(Candidate {
+                condition,
+                scenario: changed,
+                is_suspect: false,
+            })
+        })
+        .collect()
+}
+
 /// Removes one fault at a time: first those that the explanation mentions, then others that began before the incident.
 fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
     let run = narrative.run;
@@ -218,9 +240,9 @@ fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
     let mut candidates = Vec::new();
     for fault in narrative.suspects.iter().copied().chain(earlier) {
         // The run lists a partition by its sides, where the scenario may give only its shape.
-        let is_source = |it: &seedbed_sim::Fault| {
+        let is_source = |it: &Fault| {
             *it == fault.fault
-                || matches!(it, seedbed_sim::Fault::PartitionShape { .. })
+                || matches!(it, Fault::PartitionShape { .. })
                     && fault.fault.touches_links()
                     && fault.fault.link().is_none()
         };
@@ -308,9 +330,26 @@ fn effect(narrative: &Narrative<'_>, rerun: &dyn Session) -> Option<Effect> {
         } else {
             ""
         };
+        // Two leaders may still overlap in the rerun.
+        let absence = match (
+            incident.kind,
+            narrative.subject().is_some_and(Operation::is_update),
+        ) {
+            (IncidentKind::SplitBrain, true) => {
+                "no replaced leader acknowledges a write that is then lost".to_owned()
+            }
+            (IncidentKind::SplitBrain, false) => {
+                "no checker finds a stale read from a replaced leader".to_owned()
+            }
+            (IncidentKind::Outage, _) => "availability stays within its limits".to_owned(),
+            (IncidentKind::LostWrite, _) => "no acknowledged write is lost".to_owned(),
+            (IncidentKind::NoRecovery, _) => "the cluster recovers".to_owned(),
+            (IncidentKind::Divergence, _) => "the replicas converge".to_owned(),
+            _ => format!("the run has no {title}"),
+        };
         // A run that broke off has no incidents either.
         let is_clean = rerun.measure(&[]).is_ok() && guarantees_hold();
-        return is_clean.then(|| Effect::Prevented(format!("{price}the run has no {title}")));
+        return is_clean.then(|| Effect::Prevented(format!("{price}{absence}")));
     }
     similar
         .any(|it| it.operation == subject.map(|it| it.id))

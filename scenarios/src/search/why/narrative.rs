@@ -163,7 +163,8 @@ impl<'a> Narrative<'a> {
             .collect();
         if notes.len() <= 2 {
             for note in notes {
-                self.because(Some(note), format!("{}.", self.trace_text(note)));
+                let text = self.trace_text(note).replacen(": ", " reports: ", 1);
+                self.because(Some(note), text + ".");
             }
         }
     }
@@ -186,7 +187,11 @@ impl<'a> Narrative<'a> {
             let end = fault.to.map_or("the end".to_owned(), time);
             self.because(
                 Some(start),
-                format!("Fault from {} to {end}: {}.", time(fault.from), fault.what),
+                format!(
+                    "A fault was active from {} to {end}: {}.",
+                    time(fault.from),
+                    fault.what
+                ),
             );
             self.step_from_trace(start);
             self.suspects.push(fault);
@@ -200,7 +205,7 @@ impl<'a> Narrative<'a> {
             self.because(
                 None,
                 format!(
-                    "The trace shows no single cause for this: {}.",
+                    "No cause was found in the trace. What happened: {}.",
                     self.incident.summary
                 ),
             );

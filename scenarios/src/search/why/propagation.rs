@@ -1,6 +1,6 @@
 //! Why a replica did not have an update at some moment.
 
-use seedbed_sim::{DropReason, EventId, Fault, Instant, NodeId};
+use seedbed_sim::{Direction, DropReason, EventId, Fault, Instant, NodeId, Span};
 
 use super::narrative::{Narrative, elapsed, noun, time};
 use crate::checkers::story::the_update;
@@ -32,12 +32,13 @@ impl<'a> Propagation<'a> {
         through: EventId,
     ) -> Option<Self> {
         let key = KeyHistory::of_update(run, update, through);
-        key.is_complete.then_some(Self { run, update, key })
+        (key.end >= through).then_some(Self { run, update, key })
     }
 
     /// Whether a replica had the update, or a later one, just after an event.
     pub(super) fn has(&self, node: NodeId, event: EventId) -> bool {
-        includes(&self.run.history, self.key.value(node, event), self.update)
+        self.key.is_known(node)
+            && includes(&self.run.history, self.key.value(node, event), self.update)
     }
 
     pub(super) fn holders(&self, event: EventId) -> Vec<NodeId> {
@@ -49,12 +50,16 @@ impl<'a> Propagation<'a> {
             .collect()
     }
 
-    /// The first change on any replica that shows the update.
+    /// The first change on a replica of the key that shows the update.
     pub(super) fn origin(&self) -> Option<&ValueChange> {
-        self.key
-            .changes
-            .iter()
-            .find(|it| shows(it.after.as_ref(), self.update))
+        self.key.changes.iter().find(|it| {
+            self.key.replicas.contains(&it.handler.node) && shows(it.after.as_ref(), self.update)
+        })
+    }
+
+    /// Whether it is certain that no replica of the key ever showed the update.
+    pub(super) fn was_never_stored(&self) -> bool {
+        self.key.is_complete && self.origin().is_none()
     }
 
     /// The handler in which a replica applied the update, possibly in one batch with later ones.
@@ -78,7 +83,16 @@ impl<'a> Propagation<'a> {
             .appends
             .iter()
             .rfind(|it| it.node == node && it.event <= applied.event);
-        delivery_behind(self.run, *appended.unwrap_or(&applied))
+        let delivery = delivery_behind(self.run, *appended.unwrap_or(&applied))?;
+        // A replica that lacked the update did not send it, even if its message prompted the receiver to apply it.
+        let send = self.run.event(delivery.cause);
+        let could_send = !self.key.replicas.contains(&send.node)
+            || self
+                .applied(send.node)
+                .iter()
+                .chain(&self.key.appends)
+                .any(|it| it.node == send.node && it.event < send.event);
+        could_send.then_some(delivery)
     }
 
     /// The deliveries by which the update reached a replica, last hop first.
@@ -176,18 +190,30 @@ impl Narrative<'_> {
             .find(|it| [node, target].contains(&it.node) && it.cause < needed.event);
         let dropped = attempt.filter(|it| matches!(it.what, What::Drop { .. }));
         let in_flight = blocked
-            .or(attempt)
-            .filter(|it| it.cause < needed.event && needed.event < it.event);
+            .into_iter()
+            .chain(attempt)
+            .find(|it| it.cause < needed.event && needed.event < it.event);
         if let Some(drop) = dropped {
             self.dropped(spread.update, drop);
         } else if let Some(delivery) = in_flight {
             self.late(spread.update, delivery, deadline);
+        } else if let Some(origin) = spread.origin().filter(|it| it.handler.event > needed.event) {
+            self.because(
+                Some(origin.handler),
+                format!(
+                    "No replica had applied {} yet. {} was the first, {} later.",
+                    the_update(spread.update),
+                    self.name(origin.handler.node),
+                    elapsed(needed.at, origin.handler.at)
+                ),
+            );
+            self.step_change(&spread.key.key, origin);
         } else {
             self.not_sent(spread, blocked, deadline);
         }
         if let Some(arrival) = route.first() {
             let (name, what) = (self.name(node), noun(spread.update));
-            if target != node && dropped.is_none_or(|it| it.node != node) {
+            if target != node && dropped.or(in_flight).is_none_or(|it| it.node != node) {
                 self.because(
                     Some(*arrival),
                     format!(
@@ -198,7 +224,8 @@ impl Narrative<'_> {
                     ),
                 );
             }
-            self.step(*arrival, format!("{what} reaches {name}"));
+            let sender = self.name(self.run.event(arrival.cause).node);
+            self.step(*arrival, format!("{what} reaches {name} from {sender}"));
         }
         Some(())
     }
@@ -224,6 +251,24 @@ impl Narrative<'_> {
         self.step(received, format!("{what} reaches {name}"));
         self.step(applied, format!("{name} applies {what}"));
         self.quote_notes(applied);
+        let apply = self.run.scenario.replica(received.node)?.apply;
+        if apply.delay > Span::ZERO {
+            self.because(
+                None,
+                format!(
+                    "{name} is set to wait {} before it applies anything.",
+                    apply.delay
+                ),
+            );
+        } else if apply.workers > 1 {
+            self.because(
+                None,
+                format!(
+                    "{name} applies its log with {} workers in parallel.",
+                    apply.workers
+                ),
+            );
+        }
         self.mention_faults(received.at, applied.at, &|it| {
             it.fault.nodes() == [received.node] && !is_clock_fault(&it.fault)
         });
@@ -348,6 +393,20 @@ impl Narrative<'_> {
             );
             None
         };
+        if let Some(answer) = self
+            .run
+            .answer(spread.update)
+            .filter(|it| it.event < needed.event && it.node != needed.node)
+        {
+            self.because(
+                Some(answer),
+                format!(
+                    "{} had acknowledged {} without waiting for {name}.",
+                    self.name(answer.node),
+                    noun(spread.update)
+                ),
+            );
+        }
         let target = blocked.map_or(needed.node, |it| it.node);
         let origin = spread
             .origin()
@@ -358,6 +417,23 @@ impl Narrative<'_> {
             if self.mention_obstacles(sender, target, spread.update.invoked_at, needed.at) {
                 break;
             }
+        }
+    }
+
+    /// Mentions a clock that ran slow, since a node then overestimates how long it may go on serving.
+    pub(super) fn mention_slow_clock(&mut self, node: NodeId, from: Instant, to: Instant) {
+        self.mention_faults(from, to, &|it| {
+            matches!(
+                it.fault,
+                Fault::ClockDrift { ppm: ..0, .. } | Fault::ClockFreeze { .. }
+            ) && it.fault.nodes() == [node]
+        });
+        let percent = -(self.run.scenario.clock(node).drift_ppm / 10_000);
+        if percent > 0 {
+            self.because(
+                None,
+                format!("{}'s clock runs {percent}% slow.", self.name(node)),
+            );
         }
     }
 
@@ -383,8 +459,7 @@ fn degrades(fault: &Fault, from: NodeId, to: NodeId) -> bool {
     !matches!(fault, Fault::Cut { .. } | Fault::Duplicate { .. })
         && fault.link().is_some_and(|link| {
             (link.from, link.to) == (from, to)
-                || link.direction == seedbed_sim::Direction::Both
-                    && (link.to, link.from) == (from, to)
+                || link.direction == Direction::Both && (link.to, link.from) == (from, to)
         })
 }
 

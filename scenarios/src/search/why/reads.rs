@@ -3,7 +3,7 @@
 use seedbed_sim::NodeId;
 
 use super::narrative::{Narrative, elapsed, noun};
-use super::propagation::{Deadline, Propagation, is_clock_fault};
+use super::propagation::{Deadline, Propagation};
 use crate::checkers::story::{object, quote_or_nothing, the_update};
 use crate::history::Operation;
 use crate::session::evidence::{missed_update, shows};
@@ -45,7 +45,8 @@ impl Narrative<'_> {
             return self.overtaken_read(read, &spread, answer);
         }
         let nodes: Vec<NodeId> = responses.iter().map(|it| it.node).collect();
-        let holders = spread.holders(responses[0].event);
+        let mut holders = spread.holders(answer.event);
+        holders.retain(|it| !nodes.contains(it));
         if nodes.len() > 1 && !holders.is_empty() {
             self.because(
                 Some(answer),
@@ -64,7 +65,7 @@ impl Narrative<'_> {
         {
             return self.removed(&spread, removal);
         }
-        if holders.is_empty() && self.never_stored(&spread).is_some() && spread.origin().is_none() {
+        if holders.is_empty() && self.never_stored(&spread).is_some() && spread.was_never_stored() {
             return Some(());
         }
         self.step(
@@ -83,9 +84,7 @@ impl Narrative<'_> {
             },
         );
         self.earlier_read(read, update, &nodes);
-        self.mention_faults(answer.at, answer.at, &|it| {
-            is_clock_fault(&it.fault) && it.fault.nodes() == [answer.node]
-        });
+        self.mention_slow_clock(answer.node, answer.at, answer.at);
         Some(())
     }
 
@@ -129,7 +128,7 @@ impl Narrative<'_> {
             )
         } else if nodes != asked && shows(earlier.returned(), update) {
             format!(
-                "An earlier read by {client} had been answered by {sources}, and had already seen {}.",
+                "An earlier read by {client}, answered by {sources}, had already seen {}.",
                 noun(update)
             )
         } else {

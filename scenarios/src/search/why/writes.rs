@@ -1,6 +1,6 @@
 //! Why an update was lost, duplicated, or accepted in conflict with another.
 
-use seedbed_sim::{Fault, Instant, NodeId, Span};
+use seedbed_sim::{EventId, Fault, Instant, NodeId, Span};
 
 use super::narrative::{Narrative, elapsed, noun, time};
 use super::propagation::{Deadline, Propagation, delivery_behind, is_clock_fault};
@@ -35,7 +35,7 @@ impl<'a> Narrative<'a> {
         {
             return self.removed(&spread, removal);
         }
-        if spread.origin().is_none() {
+        if spread.was_never_stored() {
             return self.never_stored(&spread);
         }
         let node = *spread
@@ -43,8 +43,7 @@ impl<'a> Narrative<'a> {
             .replicas
             .iter()
             .find(|it| !spread.has(**it, run.last.event))?;
-        self.never_applied(&spread, node);
-        Some(())
+        self.never_applied(&spread, node)
     }
 
     /// The failover to a replica that never had the update, whether or not the update was acknowledged.
@@ -52,7 +51,10 @@ impl<'a> Narrative<'a> {
         if spread.update.is_ok() {
             return self.run.losing_failover(spread.update);
         }
-        let failover = self.run.succession(spread.origin()?.handler)?;
+        let failover = self
+            .run
+            .succession(spread.origin()?.handler)
+            .filter(|_| spread.key.is_complete)?;
         spread
             .applied(self.run.node(&failover.new.leader)?)
             .is_none()
@@ -148,6 +150,19 @@ impl<'a> Narrative<'a> {
             format!("{name} had applied {what}, but {replacement}{source}."),
         );
         self.quote_notes(handler);
+        if update.written().is_none()
+            && let Some(applied) = spread.applied(handler.node)
+        {
+            // Background work, such as purging tombstones, can make a replica forget a delete without changing any value.
+            let background = run.between(applied.event, handler.event).find(|it| {
+                it.node == handler.node
+                    && it.what == What::Note
+                    && matches!(run.event(it.cause).what, What::Timer { .. })
+            });
+            if let Some(note) = background {
+                self.step_from_trace(note);
+            }
+        }
         let winner = winner?;
         self.step_invocation(winner);
         self.compare_clocks(winner, update);
@@ -234,13 +249,13 @@ impl<'a> Narrative<'a> {
             );
             let wiped =
                 |fault: &Fault| matches!(fault, Fault::Replace { node } if nodes.contains(node));
-            if spread.origin().is_none() {
-                self.because(None, "None of those replicas ever stored it.".to_owned());
+            if spread.was_never_stored() {
+                self.because(None, "It was never handed over to them.".to_owned());
             }
             self.mention_faults(answer.at, self.incident.at, &|it| wiped(&it.fault));
             return Some(());
         }
-        if spread.origin().is_some() {
+        if !spread.was_never_stored() {
             return None;
         }
         let kept = spread.key.value(answer.node, answer.event)?;
@@ -268,7 +283,10 @@ impl<'a> Narrative<'a> {
     }
 
     /// Other replicas have the update, and this one ends without it.
-    pub(super) fn never_applied(&mut self, spread: &Propagation<'_>, node: NodeId) {
+    pub(super) fn never_applied(&mut self, spread: &Propagation<'_>, node: NodeId) -> Option<()> {
+        if !spread.key.is_complete || spread.applied(node).is_some() {
+            return None;
+        }
         let (name, what) = (self.name(node), the_update(spread.update));
         let kept = quote_or_nothing(spread.key.latest(node));
         let attempt = spread
@@ -298,6 +316,7 @@ impl<'a> Narrative<'a> {
                 self.dropped(spread.update, drop);
             }
         }
+        Some(())
     }
 
     /// Points out clocks by which the later of two updates looks like the earlier one.
@@ -361,7 +380,7 @@ impl<'a> Narrative<'a> {
             .find(|it| it.node == node && it.took().is_some())?;
         let spread = Propagation::follow(run, first, run.reply(second).event)?;
         spread.origin()?;
-        if spread.has(node, arrival.event) {
+        if spread.has(node, EventId(arrival.event.0 - 1)) {
             return None;
         }
         let (name, client) = (self.name(node), self.client(second));
@@ -404,7 +423,7 @@ impl<'a> Narrative<'a> {
             return self.conflict();
         };
         self.because(Some(run.reply(read)), format!(
-            "{} based {} on a read that returned {}, without {} by {}. Both writes were accepted, so one replaced the other unseen.",
+            "{} based {} on a read that returned {}, and so did not know of {} by {}. The store accepted both.",
             self.client(second), the_update(second), quote_or_nothing(read.returned()), the_update(first), self.client(first)
         ));
         for operation in [second, first, read].into_iter().chain(read_before(first)) {
@@ -421,7 +440,12 @@ impl<'a> Narrative<'a> {
                 .operations()
                 .filter(|it| it.key == subject.key && it.is_update())
         };
-        let key = KeyHistory::of_key(run, &subject.key, updates().next()?.invoked_by);
+        let key = KeyHistory::of_key_until(
+            run,
+            &subject.key,
+            updates().next()?.invoked_by..self.incident.event,
+            &|_| true,
+        );
         let mut applied: Vec<(TraceEvent, &ValueChange)> = Vec::new();
         for change in key
             .changes
@@ -476,7 +500,7 @@ impl<'a> Narrative<'a> {
     pub(super) fn siblings(&mut self) -> Option<()> {
         let (run, subject) = (self.run, self.subject()?);
         let from = run.event(self.incident.event).cause;
-        let key = KeyHistory::of_key(run, &subject.key, from);
+        let key = KeyHistory::of_key_until(run, &subject.key, from..self.incident.event, &|_| true);
         let change = key
             .changes
             .iter()
@@ -510,6 +534,11 @@ impl<'a> Narrative<'a> {
             self.step_reply(read);
         } else if oldest.session == newest.session {
             self.because(None, format!("{client} wrote both, one after the other."));
+        } else {
+            self.because(
+                None,
+                format!("{client} had not read the older value before it wrote."),
+            );
         }
         Some(())
     }

@@ -1,5 +1,7 @@
 //! The values that one key had on each replica, found by replaying the run.
 
+use std::ops::Range;
+
 use seedbed_protocols::inspect::Positions;
 use seedbed_sim::{EventId, NodeId};
 
@@ -35,6 +37,8 @@ pub(crate) struct KeyHistory {
     pub(crate) syncs: Vec<TraceEvent>,
     /// False if the budget ran out. Then the absence of a change proves nothing.
     pub(crate) is_complete: bool,
+    /// The last event that was replayed.
+    pub(crate) end: EventId,
     states: Vec<ReplicaState>,
     cost: usize,
 }
@@ -63,12 +67,17 @@ impl KeyHistory {
 
     /// Follows a key from an event until its updates have ended and all replicas have their final value.
     pub(crate) fn of_key(run: &Recording<'_>, key: &str, from: EventId) -> Self {
-        let last_update = run
-            .history
-            .operations()
-            .rfind(|it| it.is_update() && (it.executes() || &*it.key == key));
-        let through = last_update.map_or(from, |it| run.reply(it).event);
-        Self::new(run, key.to_owned()).replay(run, from..through, 0, &|_| false)
+        Self::of_key_until(run, key, from..from, &|_| false)
+    }
+
+    /// Follows a key over a range of events, and on until `is_done` holds on all replicas or they have their final value.
+    pub(crate) fn of_key_until(
+        run: &Recording<'_>,
+        key: &str,
+        events: Range<EventId>,
+        is_done: &dyn Fn(Option<&Value>) -> bool,
+    ) -> Self {
+        Self::new(run, key.to_owned()).replay(run, events, 0, is_done)
     }
 
     /// Follows a key on which the replicas end up differing: that of `culprit`, or else the first one. `None` if the budget runs out.
@@ -101,6 +110,7 @@ impl KeyHistory {
             appends: Vec::new(),
             syncs: Vec::new(),
             is_complete: true,
+            end: run.last.event,
             states: vec![ReplicaState::default(); run.scenario.replicas.len()],
             cost: 0,
         };
@@ -111,7 +121,7 @@ impl KeyHistory {
     fn replay(
         mut self,
         run: &Recording<'_>,
-        events: std::ops::Range<EventId>,
+        events: Range<EventId>,
         position: u64,
         has_arrived: &dyn Fn(Option<&Value>) -> bool,
     ) -> Self {
@@ -121,7 +131,11 @@ impl KeyHistory {
         let start = replay.evidence().expect("a fork has what its session has");
         self.read_all(start);
         let mut seen = start.event_count();
-        let mut checked_changes = None;
+        let updates_end = run
+            .history
+            .operations()
+            .rfind(|it| it.is_update() && (it.executes() || *it.key == self.key))
+            .map_or(events.start, |it| run.reply(it).event);
         while replay.step() {
             let now = replay.evidence().expect("a fork has what its session has");
             for event in run.between(EventId(seen + 1), EventId(now.event_count())) {
@@ -130,14 +144,16 @@ impl KeyHistory {
                 }
             }
             seen = now.event_count();
-            if seen >= events.end.0
-                && checked_changes.replace(self.changes.len()) != Some(self.changes.len())
+            self.end = EventId(seen);
+            let is_final = |id: &NodeId| {
+                self.is_known(*id) && self.latest(*id) == finals[id.index()].value.as_ref()
+            };
+            let is_done = |id: &NodeId| self.is_known(*id) && has_arrived(self.latest(*id));
+            if self.end >= events.end
+                && (self.replicas.iter().all(is_done)
+                    || self.end >= updates_end && self.replicas.iter().all(is_final))
             {
-                let is_final = |id: &NodeId| self.latest(*id) == finals[id.index()].value.as_ref();
-                let is_done = |id: &NodeId| has_arrived(self.latest(*id));
-                if self.replicas.iter().all(is_final) || self.replicas.iter().all(is_done) {
-                    break;
-                }
+                break;
             }
             self.cost += STEP_COST;
             if self.cost > BUDGET_ROWS {
@@ -164,7 +180,11 @@ impl KeyHistory {
     /// The outer `None`: the replica cannot be read.
     fn read(&mut self, now: &dyn Evidence, node: NodeId) -> Option<Option<Value>> {
         let rows = now.rows(node)?;
-        self.cost += COPY_COST + rows.len();
+        self.cost += COPY_COST
+            + rows
+                .iter()
+                .map(|(_, value)| 1 + value.len() / 64)
+                .sum::<usize>();
         Some(
             rows.iter()
                 .find(|(key, _)| key == self.key.as_bytes())
@@ -213,6 +233,11 @@ impl KeyHistory {
                 after,
             });
         }
+    }
+
+    /// False for a replica that was down throughout.
+    pub(crate) fn is_known(&self, node: NodeId) -> bool {
+        self.states.get(node.index()).is_some_and(|it| it.is_known)
     }
 
     /// A replica's value where the replay ended.
