@@ -1,6 +1,7 @@
 //! The scenarios that are compiled into the program.
 //!
-//! A new one is a file under `scenarios/catalog/` and one line in [`CATALOG`].
+//! A new one is a file under `scenarios/catalog/` and one line in [`CATALOG`]. It ends with one to three `[[suggestion]]` tables,
+//! the first of which makes the change that its `try` text proposes.
 
 use std::fmt;
 
