@@ -10,6 +10,7 @@
 //! | `driving` | a run that is driven at random is the plain run with the same faults |
 //! | `browsers` | the same seed gives the same run under WebAssembly |
 //! | `catalog` | the scenarios of the catalog come out as they did before |
+//! | `editing` | assignments reach every setting, listed values apply, and the catalog's suggestions flip the same verdicts |
 //! | `ddia` | the anomalies of the book, their witnesses, and what takes them away |
 //! | `planted` | each checker catches the bug that was planted for it |
 //! | `shrink` | planted bugs are found by seed, shrunk to a few steps, explained, and shown again by what is left |

@@ -7,6 +7,7 @@ mod ddia;
 mod demands;
 mod determinism;
 mod driving;
+mod editing;
 mod experiment;
 mod judged;
 mod multi_leader;

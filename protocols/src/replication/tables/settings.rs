@@ -19,7 +19,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     word!(
         "log",
-        "how a transaction is recorded in the replication log. `statements`: as written, for each replica to execute. `statements-with-values`: with the results of their calls, except `UUID()`. `mixed`: as statements with values, or as rows where that is unsafe. `rows`: as the rows that changed. `engine`: as the storage engine's own log. `triggers`: as rows that triggers capture",
+        "how a transaction is recorded in the replication log. `statements`: as written, for each replica to execute. `statements-with-values`: with the results of their calls, except `UUID()`. `mixed`: as statements with values, or as rows where replicas could diverge. `rows`: as the rows that changed. `engine`: as the storage engine's own log. `triggers`: as rows that triggers capture",
         LogKind::CATALOG,
         log
     ),

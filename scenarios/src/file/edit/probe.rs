@@ -51,7 +51,8 @@ pub(super) fn probe(mut document: DocumentMut, descriptions: &Descriptions) -> T
             || path
                 .first()
                 .is_none_or(|it| WITH_ALTERNATIVES.contains(&it.as_str()));
-        for Field { doc, .. } in fields {
+        // A name would change the path of its table.
+        for Field { doc, .. } in fields.iter().filter(|it| it.doc.name != "name") {
             if !table.contains_key(&doc.name) && (doc.default.is_some() || !needs_default) {
                 table.insert(&doc.name, toml_edit::value(PLACEHOLDER));
             }

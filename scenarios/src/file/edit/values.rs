@@ -78,6 +78,7 @@ impl Context<'_> {
             forms.extend(match shapes.first() {
                 _ if kind.is_some() => Some("a table".to_owned()),
                 Some(Shape::Integer(..)) => Some("a number".to_owned()),
+                _ if name == "faults" => Some("an array of kinds of fault".to_owned()),
                 Some(Shape::Text) => Some("the like".to_owned()),
                 _ => None,
             });
@@ -92,8 +93,11 @@ impl Context<'_> {
             .choices()
             .map(|(word, meaning)| value(word, &meaning))
             .collect();
-        // A protocol without a description exists only for tests.
-        for word in words.iter().filter(|_| doc.name != "protocol") {
+        // A field with a long catalog of words may explain only those worth offering.
+        if doc.values.is_some() && !choices.is_empty() {
+            return choices;
+        }
+        for word in words {
             if choices.iter().all(|it| it.value != *word) {
                 let meaning = self.descriptions.meaning(doc, words, word);
                 choices.push(value(word, &meaning.unwrap_or_default()));
@@ -228,7 +232,10 @@ impl Context<'_> {
 
 /// The first names that a field can hold, by the reader's word for what it refers to.
 pub(super) fn names<'a>(scenario: &'a Scenario, what: &str) -> Vec<&'a str> {
-    let mut names = Vec::new();
+    let mut names = match what {
+        "node or site" => names(scenario, "site"),
+        _ => Vec::new(),
+    };
     for id in scenario.node_ids() {
         let client = scenario.client(id);
         let name = match what {
@@ -299,7 +306,7 @@ fn integers(name: &str, current: Option<i128>) -> Vec<(i128, String)> {
                 (500, "One in two."),
             ],
         ),
-        _ if name.ends_with("_percent") => labelled(
+        0..=100 if name.ends_with("_percent") => labelled(
             10,
             &[
                 (0, "None."),
@@ -348,6 +355,11 @@ fn scaled(amount: i128) -> Vec<(i128, String)> {
             (amount * 10, "Ten times the present value."),
         ],
     );
+    // Sizes are usually powers of two.
+    if amount % 8 == 0 && amount % 10 != 0 {
+        amounts[0] = (amount / 8, "An eighth of the present value.".to_owned());
+        amounts[4] = (amount * 8, "Eight times the present value.".to_owned());
+    }
     amounts.retain(|(it, _)| *it != 0);
     amounts
 }

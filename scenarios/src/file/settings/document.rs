@@ -65,6 +65,14 @@ impl<'a> Editor<'a> {
                 continue;
             }
             let is_entry = get(&self.document, &path[..depth - 1]).is_some_and(is_array);
+            let is_scalar = matches!(path[0].as_str(), "settle" | "chapter" | "teaches" | "try");
+            if depth == 1 && item.is_none() && !is_scalar && !PREFERRED.contains(&path[0].as_str())
+            {
+                return Err(format!(
+                    "the file has no [[{0}]]; `{0}+={{ … }}` adds one",
+                    path[0]
+                ));
+            }
             if path[depth].parse::<usize>().is_ok() && !is_entry {
                 let name = Place(parent.to_vec());
                 return Err(format!("the file has no array `{name}`"));

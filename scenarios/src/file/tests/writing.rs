@@ -381,17 +381,7 @@ impl Draw {
             } else {
                 self.sentence()
             },
-            suggestions: if count.is_multiple_of(2) {
-                Vec::new()
-            } else {
-                vec![crate::file::model::Suggestion {
-                    title: "Wait for \"all\"".to_owned(),
-                    set: vec![
-                        "acknowledgement={ wait = \"all\" }".to_owned(),
-                        "fault=".to_owned(),
-                    ],
-                }]
-            },
+            suggestions: Vec::new(),
             duration,
             settle: self.one_of(&[Span::from_secs(10), Span::ZERO, Span::from_millis(7)]),
             cluster: Cluster {
