@@ -5,6 +5,7 @@ use seedbed_sim::{Fault, FaultId, Instant};
 use super::{Applied, BranchPoint, short_list};
 use crate::file::model::{ChangeAction, FaultSelector, TimedFault};
 use crate::file::write::change::fault_tables;
+use crate::file::write::kind_in_files;
 use crate::file::write::text::duration;
 use crate::session::Injection;
 use crate::session::changes::describe_faults;
@@ -79,7 +80,7 @@ fn selector(view: &FaultView) -> FaultSelector {
         }
     }
     FaultSelector {
-        kind: view.fault.name(),
+        kind: kind_in_files(&view.fault),
         nodes,
         since: Some(view.from.since(Instant::ZERO)),
     }

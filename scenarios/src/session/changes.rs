@@ -12,6 +12,7 @@ use super::plan::Plan;
 use super::protocol::{Hosted, node_specs};
 use crate::families::{External, OnNodes};
 use crate::file::model::{ChangeAction, FaultSelector, MessageSelector, Scenario};
+use crate::file::write::kind_in_files;
 
 /// What a run remembers of its changes.
 #[derive(Clone, Debug, Default)]
@@ -151,17 +152,18 @@ impl<P: Hosted> Core<P> {
 }
 
 fn find_fault(entries: &[FaultEntry], selector: &FaultSelector) -> Option<FaultId> {
-    // A partition has one name in files and three in traces.
-    let group = |name| match name {
-        "partition-shape" | "unreachable" => "partition",
-        other => other,
+    // A node that has not joined yet is absent, like one that has left.
+    let kind = if selector.kind == "join" {
+        "leave"
+    } else {
+        selector.kind
     };
     let matches = |entry: &&FaultEntry| {
         let nodes = entry.fault.nodes();
         let is_reversed = entry.fault.link().is_some_and(|link| {
             link.direction == Direction::OneWay && selector.nodes == [link.to, link.from]
         });
-        group(entry.fault.name()) == group(selector.kind)
+        kind_in_files(&entry.fault) == kind
             && selector
                 .since
                 .is_none_or(|it| Instant::ZERO + it == entry.from)

@@ -42,7 +42,7 @@ pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>) -> ClusterView {
 
 impl Source<'_> {
     fn view(&self) -> ClusterView {
-        let scenario = &self.plan.scenario;
+        let scenario = self.plan.scenario.configuration_at(self.now);
         let protocol = &scenario.cluster.protocol;
         let initial = protocol.family().wiring(scenario, Span::ZERO);
         let parents = parents(scenario.node_count(), &initial.links);
@@ -84,7 +84,7 @@ impl Source<'_> {
     }
 
     fn replication_links(&self) -> Vec<(NodeId, NodeId)> {
-        let scenario = &self.plan.scenario;
+        let scenario = self.plan.scenario.configuration_at(self.now);
         let family = scenario.cluster.protocol.family();
         let configured = family.wiring(scenario, self.now.since(Instant::ZERO)).links;
         let mut links: Vec<_> = scenario

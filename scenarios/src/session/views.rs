@@ -298,6 +298,14 @@ pub(super) fn log_line<P: Hosted>(plan: &Plan, core: &Core<P>, event: EventId) -
     };
     let text = match record.kind {
         RecordKind::Note => note(),
+        // The restart of a timed change is recorded as a crash that its note caused.
+        RecordKind::Crash
+            if trace
+                .get(record.cause)
+                .is_some_and(|it| it.kind == RecordKind::Note) =>
+        {
+            Some(format!("{} shuts down", plan.names[record.node.index()]))
+        }
         RecordKind::Fault | RecordKind::Lift => {
             fault_in_words(plan, core, record.kind, record.detail)
         }

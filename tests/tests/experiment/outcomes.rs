@@ -2,6 +2,7 @@
 
 use seedbed_scenarios::experiment::{Change, compare};
 use seedbed_scenarios::search::shrink::{Lab, OneByOne, ShrinkError, shrink};
+use seedbed_scenarios::search::why;
 use seedbed_scenarios::session;
 use seedbed_scenarios::session::host::{Host, Hosted, Staged, stage};
 use seedbed_scenarios::view::{PairView, Trend};
@@ -144,6 +145,29 @@ fn shrinking_drops_a_needless_change_and_refuses_a_necessary_one() {
         shrunk(fast.change(&slow)),
         Err(ShrinkError::NeedsTimedChange(_))
     ));
+}
+
+#[test]
+fn an_explanation_names_the_change_that_caused_the_anomaly() {
+    let safe = Branch::of("ddia/5-3").change(&set("routing=leader")).at(5);
+    let Branch { variant, run, .. } = safe.change(&from_now(&["routing=any-follower"])).finished();
+    let (scenario, incident) = (variant.scenario(), &run.incidents()[0]);
+    let mut explanation = why::trace(scenario, &*run, incident);
+    why::confirm(
+        scenario,
+        Seed(1),
+        &*run,
+        incident,
+        &mut explanation,
+        &|_, _| true,
+    );
+    let found = explanation.counterfactuals;
+    assert!(
+        found
+            .iter()
+            .any(|it| it.text.starts_with("Without \"routing = any-follower\"")),
+        "{found:?}"
+    );
 }
 
 #[test]

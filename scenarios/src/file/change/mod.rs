@@ -16,7 +16,7 @@ pub(crate) mod configuration;
 use std::ops::Range;
 use std::sync::Arc;
 
-use seedbed_sim::{Instant, Kind, MessageAction, NodeId, Span, fault};
+use seedbed_sim::{Instant, Kind, MessageAction, NodeId, Span};
 
 use super::model::{Protocol, Scenario};
 use super::names::Names;
@@ -53,7 +53,7 @@ pub enum ChangeAction {
 /// Selects the first active fault that matches.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultSelector {
-    /// The fault's name in traces.
+    /// The fault's kind, as in a `[[fault]]`.
     pub kind: &'static str,
     /// Nodes that the fault must affect. For a one-way link, the sender comes first.
     pub nodes: Vec<NodeId>,
@@ -149,7 +149,10 @@ fn read_set(value: &Value<'_>) -> Option<ChangeAction> {
 
 fn read_lift(value: &Value<'_>, names: &Names) -> Option<ChangeAction> {
     let table = value.table("a lifted fault")?;
-    let kinds: Vec<_> = fault::CATALOG.iter().map(|it| (it.name, it.name)).collect();
+    let kinds: Vec<_> = super::fault::kinds()
+        .iter()
+        .map(|(name, _)| (*name, *name))
+        .collect();
     let kind = table.word("kind", &kinds);
     let nodes = table.or("nodes", Vec::new(), |value| {
         let items = value.items("nodes", REPLICAS_MAX + SERVICES_MAX + CLIENTS_MAX)?;

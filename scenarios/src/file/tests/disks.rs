@@ -172,7 +172,7 @@ fn mistakes_about_disks_are_told_in_their_places() {
     small.toml:60:1: error: a fault has no field `bites`
        |
     60 | bites = 3
-       | ^^^^^ expected `at`, `until`, `kind`, `node`, `bits`, `offset` or `files`
+       | ^^^^^ expected `at`, `until`, `kind`, `node`, `bits`, `offset`, `files` or `keep_draws`
        |
        = help: did you mean `bits`?
 

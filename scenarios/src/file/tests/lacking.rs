@@ -92,7 +92,7 @@ fn fields_of_which_one_must_be_there_are_one_mistake_where_one_is_misspelt() {
     small.toml:56:1: error: a step has no field `aftr`
        |
     56 | aftr = "write"
-       | ^^^^ expected `at`, `after`, `delay`, `client`, `do`, `key`, `value`, `replica`, `level`, `takes`, `times`, `every` or `name`
+       | ^^^^ expected `at`, `after`, `delay`, `client`, `borrow`, `do`, `key`, `value`, `replica`, `level`, `takes`, `times`, `every` or `name`
        |
        = help: did you mean `after`?
     "#);

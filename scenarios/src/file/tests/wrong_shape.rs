@@ -9,7 +9,7 @@ fn an_unknown_field() {
     small.toml:2:1: error: the scenario has no field `titel`
       |
     2 | titel = "Small"
-      | ^^^^^ expected `schema`, `title`, `chapter`, `teaches`, `try`, `duration`, `settle`, `network`, `cluster`, `node`, `partition`, `service`, `client`, `load`, `switchover`, `link`, `step`, `fault`, `nemesis`, `message`, `expect` or `suggestion`
+      | ^^^^^ expected `schema`, `title`, `chapter`, `teaches`, `try`, `duration`, `settle`, `network`, `cluster`, `node`, `partition`, `service`, `client`, `load`, `switchover`, `link`, `step`, `fault`, `nemesis`, `message`, `change`, `expect` or `suggestion`
       |
       = help: did you mean `title`?
     "#);
@@ -33,7 +33,7 @@ fn a_misspelt_optional_field() {
     small.toml:47:1: error: a fault has no field `untill`
        |
     47 | untill = "600ms"
-       | ^^^^^^ expected `at`, `until`, `kind` or `node`
+       | ^^^^^^ expected `at`, `until`, `kind`, `node` or `keep_draws`
        |
        = help: did you mean `until`?
     "#);

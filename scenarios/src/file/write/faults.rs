@@ -74,13 +74,7 @@ impl Writer<'_> {
         if let Some(until) = until {
             table.plain("until", duration(*until));
         }
-        table.text(
-            "kind",
-            match fault {
-                Fault::PartitionShape { .. } | Fault::Unreachable { .. } => "partition",
-                other => other.name(),
-            },
-        );
+        table.text("kind", kind_in_files(fault));
         let ends = ends.or_else(|| {
             let link = fault.link()?;
             Some(Ends {
@@ -194,6 +188,14 @@ impl Writer<'_> {
         }
         table.unless("keep_draws", keep_draws, &false, bool::to_string);
         table
+    }
+}
+
+/// The `kind` of a fault. A partition has one name in files, and three in traces.
+pub(crate) fn kind_in_files(fault: &Fault) -> &'static str {
+    match fault {
+        Fault::PartitionShape { .. } | Fault::Unreachable { .. } => "partition",
+        other => other.name(),
     }
 }
 

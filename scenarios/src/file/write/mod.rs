@@ -28,6 +28,7 @@ use seedbed_sim::{MessageFate, NodeId, ScheduledMessage, Span};
 use super::SCHEMA;
 use super::model::{Expectation, ExpectedVerdict, Scenario, Suggestion, Switchover};
 use crate::checkers::{Term, Terms};
+pub(crate) use faults::kind_in_files;
 pub(super) use network::{distribution, link_differences};
 pub(super) use text::quoted as basic_string;
 use text::{Table, comment, duration, instant};

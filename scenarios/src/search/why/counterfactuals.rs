@@ -5,11 +5,12 @@ use seedbed_sim::{EventId, Fault, Instant, Kind, MessageName, Seed};
 use super::narrative::{Narrative, plain, time};
 use super::{Progress, investigate};
 use crate::checkers::story::quote_or_nothing;
-use crate::file::model::Scenario;
+use crate::file::model::{ChangeAction, Scenario};
 use crate::file::{edit, write};
 use crate::history::{History, Operation};
 use crate::nemesis;
 use crate::search::shrink::{delivered_at_once, other_designs};
+use crate::session::changes::{describe_assignments, describe_interception};
 use crate::session::evidence::{Recording, includes, missed_update};
 use crate::session::{self, Keep, Session};
 use crate::trace::{TraceEvent, What};
@@ -132,6 +133,7 @@ fn candidates(narrative: &Narrative<'_>, seed: Seed) -> Vec<Vec<Candidate>> {
             .late_message
             .and_then(|send| without_delay(narrative, send)),
     );
+    single.extend(without_changes(narrative));
     single.extend(suggested(scenario));
     single.extend(without_faults(narrative, seed));
     let mut all: Vec<Vec<Candidate>> = single.into_iter().map(|it| vec![it]).collect();
@@ -225,6 +227,37 @@ fn suggested(scenario: &Scenario) -> Vec<Candidate> {
             })
         })
         .collect()
+}
+
+/// Removes one timed change at a time, starting with the last one before the incident.
+fn without_changes(narrative: &Narrative<'_>) -> Vec<Candidate> {
+    let original = narrative.run.scenario;
+    let mut candidates = Vec::new();
+    let mut has_later_setting = false;
+    for (index, change) in original.changes.iter().enumerate().rev() {
+        let what = match &change.action {
+            ChangeAction::Message(message, action) => {
+                describe_interception(original, message, *action)
+            }
+            // A later configuration includes the earlier settings, so only the last can be removed alone.
+            ChangeAction::Set { assignments, .. } if !has_later_setting => {
+                has_later_setting = true;
+                describe_assignments(assignments)
+            }
+            _ => continue,
+        };
+        let at = Instant::ZERO + change.at;
+        if at <= narrative.incident.at && candidates.len() < FAULTS_MAX {
+            let mut scenario = original.clone();
+            scenario.changes.remove(index);
+            candidates.push(Candidate {
+                condition: format!("Without \"{what}\" at {}", time(at)),
+                scenario,
+                is_suspect: false,
+            });
+        }
+    }
+    candidates
 }
 
 /// Removes one fault at a time: first those that the explanation mentions, then others that began before the incident.
