@@ -3,6 +3,7 @@
 mod any_bytes;
 mod bounds;
 mod chains;
+mod comments;
 mod disks;
 mod drawn;
 mod engines;

@@ -12,7 +12,7 @@ use super::{SMALL, read};
 use crate::catalog::CATALOG;
 use crate::checkers::{self, Level, Model, Term, Terms};
 use crate::file::model::*;
-use crate::file::{Comments, Part, parse, write, write_with};
+use crate::file::{parse, write};
 use crate::history::Function;
 use crate::nemesis::{Nemesis, all_kinds};
 
@@ -91,35 +91,6 @@ fn a_file_is_written_as_a_person_would() {
     check = "durability"
     verdict = "holds"
     "#);
-}
-
-#[test]
-fn comments_stand_before_what_they_are_about_and_change_nothing() {
-    let scenario = read(SMALL);
-    let comments = Comments {
-        head: vec!["One line.".to_owned(), String::new(), "Another.".to_owned()],
-        parts: vec![
-            (Part::Step(0), "the write".to_owned()),
-            (Part::Fault(0), "the crash".to_owned()),
-            (Part::Link(1), "the sea".to_owned()),
-        ],
-    };
-    let text = write_with(&scenario, &comments);
-    assert!(
-        text.starts_with("# One line.\n#\n# Another.\n\nschema = 1\n"),
-        "{text}"
-    );
-    for (said, table) in [
-        ("the write", "step"),
-        ("the crash", "fault"),
-        ("the sea", "link"),
-    ] {
-        assert!(
-            text.contains(&format!("\n\n# {said}\n[[{table}]]\n")),
-            "{text}"
-        );
-    }
-    assert_eq!(read(&text), scenario);
 }
 
 proptest! {
