@@ -14,6 +14,7 @@
 //! | `ddia` | the anomalies of the book, their witnesses, and what takes them away |
 //! | `planted` | each checker catches the bug that was planted for it |
 //! | `shrink` | planted bugs are found by seed, shrunk to a few steps, explained, and shown again by what is left |
+//! | `why` | incidents are at the moment things went wrong, and their explanations name the right events |
 //! | `architecture` | the walls between the crates stand, and what is said to be absent is absent |
 //! | `swarm` | whatever clusters, loads and faults are drawn, the protocol keeps what it promises |
 //! | `promises` | each mode of replication keeps what it promises inside its budget of faults, and not beyond |

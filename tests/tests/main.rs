@@ -24,3 +24,4 @@ mod storage;
 mod storage_planted;
 mod swarm;
 mod time_travel;
+mod why;

@@ -332,6 +332,29 @@ fn lost_in_failover<'a>(
 fn divergence(run: &Recording<'_>, culprit: Option<&Operation>) -> Option<TraceEvent> {
     let key = KeyHistory::of_divergence(run, culprit)?;
     let pair = key.differing()?;
+    // Clients' writes to a key may differ for a while and still converge. A row that statements compute has diverged as soon as
+    // one replica gives it a value that the other never reaches.
+    if run.history.find_key(&key.key).is_none() {
+        let changes = || {
+            key.changes
+                .iter()
+                .filter(|it| pair.contains(&it.handler.node))
+        };
+        let agreed = changes()
+            .rfind(|it| {
+                key.value(pair[0], it.handler.event) == key.value(pair[1], it.handler.event)
+            })
+            .map(|it| it.handler.event);
+        let unmatched = changes()
+            .filter(|it| Some(it.handler.event) > agreed)
+            .find(|it| {
+                !changes()
+                    .any(|other| other.handler.node != it.handler.node && other.after == it.after)
+            });
+        if let Some(change) = unmatched {
+            return Some(change.handler);
+        }
+    }
     Some(
         key.changes
             .iter()
@@ -385,7 +408,22 @@ fn outage_start<'a>(run: &'a Recording<'_>, from: Instant) -> Option<Moment<'a>>
     let mut moment = unserved(run, first);
     // Others may have been served while this request was already waiting.
     if moment.event.at < from {
-        moment.event = run.event_at(from);
+        let own = run
+            .descendants(first)
+            .into_iter()
+            .find(|it| it.at >= from)
+            .unwrap_or_else(|| run.reply(first));
+        let next = run
+            .history
+            .operations()
+            .find(|it| !it.is_ok() && it.invoked_at >= from);
+        moment = match next.filter(|it| it.invoked_by < own.event) {
+            Some(next) => unserved(run, next),
+            None => Moment {
+                event: own,
+                ..moment
+            },
+        };
     }
     Some(moment)
 }

@@ -340,10 +340,10 @@ fn effect(narrative: &Narrative<'_>, rerun: &dyn Session) -> Option<Effect> {
             let why = if history.surely_before(update.id, read.id) {
                 ""
             } else {
-                ": the write has not been acknowledged or seen by then"
+                ": the write has not been acknowledged or seen yet"
             };
             return Some(Effect::Prevented(format!(
-                "this read returns {value}, but that violates nothing{why}"
+                "this read returns {value}, which is then allowed{why}"
             )));
         }
         return (read.returned() == before.returned())
@@ -385,7 +385,11 @@ fn effect(narrative: &Narrative<'_>, rerun: &dyn Session) -> Option<Effect> {
         return is_clean.then(|| Effect::Prevented(format!("{price}{absence}")));
     }
     similar
-        .any(|it| it.operation == subject.map(|it| it.id))
+        .any(|it| {
+            subject.map_or(it.at == incident.at, |subject| {
+                it.operation == Some(subject.id)
+            })
+        })
         .then(|| Effect::Persists(format!("the {title} still occurs")))
 }
 

@@ -163,7 +163,7 @@ impl<'a> Narrative<'a> {
             .collect();
         if notes.len() <= 2 {
             for note in notes {
-                let text = self.trace_text(note).replacen(": ", " reports: ", 1);
+                let text = self.trace_text(note).replacen(": ", " reported: ", 1);
                 self.because(Some(note), text + ".");
             }
         }

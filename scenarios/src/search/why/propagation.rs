@@ -59,7 +59,7 @@ impl<'a> Propagation<'a> {
 
     /// Whether it is certain that no replica of the key ever showed the update.
     pub(super) fn was_never_stored(&self) -> bool {
-        self.key.is_complete && self.origin().is_none()
+        self.key.is_complete && self.key.appends.is_empty() && self.origin().is_none()
     }
 
     /// The handler in which a replica applied the update, possibly in one batch with later ones.
@@ -353,7 +353,10 @@ impl Narrative<'_> {
             );
         }
         self.because(Some(send), text + ".");
-        self.step(delivery, format!("{} reaches {receiver}", noun(update)));
+        self.step(
+            delivery,
+            format!("{} reaches {receiver} from {sender}", noun(update)),
+        );
         self.step(
             send,
             format!("{sender} sends {} to {receiver}", noun(update)),

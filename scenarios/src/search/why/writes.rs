@@ -3,7 +3,7 @@
 use seedbed_sim::{EventId, Fault, Instant, NodeId, Span};
 
 use super::narrative::{Narrative, elapsed, noun, time};
-use super::propagation::{Deadline, Propagation, delivery_behind, is_clock_fault};
+use super::propagation::{Deadline, Propagation, delivery_behind, is_clock_fault, stops};
 use crate::checkers::story::{object, quote_or_nothing, the_update};
 use crate::history::{Function, Operation, Value};
 use crate::session::evidence::{KeyHistory, Succession, ValueChange, shows};
@@ -158,8 +158,19 @@ impl<'a> Narrative<'a> {
                 it.node == handler.node
                     && it.what == What::Note
                     && matches!(run.event(it.cause).what, What::Timer { .. })
+                    && self
+                        .trace_text(*it)
+                        .split(' ')
+                        .any(|word| word == spread.key.key)
             });
             if let Some(note) = background {
+                self.because(
+                    Some(note),
+                    format!(
+                        "Before that, {}.",
+                        self.trace_text(note).replacen(": ", " reported: ", 1)
+                    ),
+                );
                 self.step_from_trace(note);
             }
         }
@@ -253,14 +264,22 @@ impl<'a> Narrative<'a> {
                 self.because(None, "It was never handed over to them.".to_owned());
             }
             self.mention_faults(answer.at, self.incident.at, &|it| wiped(&it.fault));
+            let coordinator = run.coordination(update)?.node;
+            self.mention_faults(update.invoked_at, answer.at, &|it| {
+                spread.key.replicas.iter().any(|replica| {
+                    stops(&it.fault, *replica) || it.fault.cuts(coordinator, *replica).is_some()
+                })
+            });
             return Some(());
         }
         if !spread.was_never_stored() {
             return None;
         }
         let kept = spread.key.value(answer.node, answer.event)?;
-        let winner = *self.writes_of(update, std::slice::from_ref(kept)).first()?;
-        let kept = quote_or_nothing(Some(kept));
+        let winner = *self
+            .writes_of(update, kept.as_list().unwrap_or(std::slice::from_ref(kept)))
+            .first()?;
+        let kept = quote_or_nothing(winner.written());
         self.because(
             Some(answer),
             format!(

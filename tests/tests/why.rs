@@ -1,0 +1,333 @@
+//! Incidents are at the moment things went wrong, and their explanations name the right events.
+
+use std::sync::Arc;
+use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+
+use seedbed_scenarios::catalog;
+use seedbed_scenarios::file::edit;
+use seedbed_scenarios::file::model::Scenario;
+use seedbed_scenarios::search::why;
+use seedbed_scenarios::session::{self, Injection, Keep, Session};
+use seedbed_scenarios::view::{ExplanationView, IncidentView, LogLine, StatementView};
+use seedbed_sim::{Fault, NodeId, Seed};
+
+const SEED: Seed = Seed(1);
+
+/// A scenario, an incident's title, and part of the trace's text for the incident's event and for that of its first cause.
+const PINNED: &[[&str; 4]] = &[
+    [
+        "ddia/5-3",
+        "stale read",
+        "browser answers r2",
+        "follower-1 gets append from leader",
+    ],
+    ["ddia/5-7", "divergence", "gets changes", "gets changes"],
+    [
+        "ddia/5-8",
+        "stale read",
+        "fourth answers",
+        "from leader-2 to leader-3",
+    ],
+    [
+        "ddia/9-6",
+        "stale read",
+        "reader-b answers",
+        "replica-2 sends fetched to reader-b",
+    ],
+    [
+        "chain/slow-clock",
+        "stale read",
+        "reader answers",
+        "replica-2 sends",
+    ],
+    [
+        "crash/leader-down",
+        "outage",
+        "is asked to put",
+        "receiver down",
+    ],
+    [
+        "failover/lost-writes",
+        "lost write",
+        "leads in epoch 2",
+        "leads in epoch 2",
+    ],
+    ["failover/split-brain", "split brain", "epoch 2", "epoch 2"],
+    [
+        "failover/slow-clock",
+        "stale read",
+        "reader answers",
+        "leader sends get-ok",
+    ],
+    [
+        "lag/late-on-purpose",
+        "stale read",
+        "answers",
+        "backup: timer",
+    ],
+    [
+        "lag/lost-write",
+        "lost write",
+        "leader crashes",
+        "leader crashes",
+    ],
+    [
+        "leaders/last-write-wins",
+        "lost write",
+        "leader-1 gets changes",
+        "leader-1 gets changes",
+    ],
+    ["log/triggers", "divergence", "branch gets", "branch gets"],
+    [
+        "quorum/compare-and-set",
+        "write conflict",
+        "bob answers",
+        "replica-2 gets update from bob",
+    ],
+    [
+        "quorum/lost-hint",
+        "lost write",
+        "replace replica-4",
+        "replica-4 sends stored",
+    ],
+    [
+        "quorum/zombie-delete",
+        "undone delete",
+        "from replica-3",
+        "from replica-3",
+    ],
+];
+
+struct Case {
+    scenario: Scenario,
+    run: Box<dyn Session>,
+    incidents: Vec<Arc<IncidentView>>,
+}
+
+impl Case {
+    fn new(name: &str, assignments: &[&str]) -> Self {
+        let assignments: Vec<String> = assignments.iter().map(ToString::to_string).collect();
+        let (_, scenario) =
+            edit::apply(name, catalog::find(name).unwrap().text, &assignments).unwrap();
+        let mut run = session::open(name, scenario.clone(), SEED, Keep::Everything);
+        run.run_to_end();
+        Self {
+            incidents: run.incidents(),
+            scenario,
+            run,
+        }
+    }
+
+    fn trace(&self, incident: &IncidentView) -> ExplanationView {
+        why::trace(&self.scenario, &*self.run, incident)
+    }
+
+    fn confirmed(&self, incident: &IncidentView) -> ExplanationView {
+        let mut explanation = self.trace(incident);
+        why::confirm(
+            &self.scenario,
+            SEED,
+            &*self.run,
+            incident,
+            &mut explanation,
+            &|_, _| true,
+        );
+        explanation
+    }
+
+    fn line(&self, statement: &StatementView) -> Option<LogLine> {
+        Some(
+            self.run
+                .event_line(statement.event?)
+                .expect("an event of this run"),
+        )
+    }
+
+    /// Checks a story statement against the trace: its time, its node and the kind of event.
+    fn check_step(&self, statement: &StatementView) {
+        let line = self.line(statement).unwrap();
+        let (millis, text) = statement.text.split_once(" ms: ").unwrap();
+        assert!(
+            (millis.parse::<f64>().unwrap() - line.at.as_millis_f64()).abs() < 0.0011,
+            "{text}: {line:?}"
+        );
+        assert!(
+            line.node
+                .is_none_or(|node| text.contains(self.scenario.name(node))),
+            "{text}: {line:?}"
+        );
+        for (phrase, kind) in [
+            (" reaches ", "deliver"),
+            (" is lost.", "drop"),
+            (" sends the ", "send"),
+            (" answers the read", "send"),
+            (" is told ", "reply"),
+            (" and gets ", "reply"),
+            (" writes ", "invoke"),
+            (" restarts ", "boot"),
+        ] {
+            assert!(
+                !text.contains(phrase) || line.kind == kind,
+                "{text}: {line:?}"
+            );
+        }
+    }
+}
+
+#[test]
+fn explanations_across_families_name_the_right_events() {
+    let mut text = String::new();
+    for [name, title, moment, cause] in PINNED {
+        let case = Case::new(name, &[]);
+        let incident = case
+            .incidents
+            .iter()
+            .find(|it| it.title == *title)
+            .expect(name);
+        let explanation = case.confirmed(incident);
+        let line = case.run.event_line(incident.event).unwrap();
+        assert!(line.text.contains(moment), "{name}: {line:?}");
+        let line = case.line(&explanation.cause[0]).unwrap();
+        assert!(line.text.contains(cause), "{name}: {line:?}");
+        text += &format!("\n{name}: {title} at {}\n", incident.at);
+        for (part, statements) in [
+            ("cause", &explanation.cause),
+            ("story", &explanation.story),
+            ("rerun", &explanation.counterfactuals),
+        ] {
+            for statement in statements {
+                let event = statement
+                    .event
+                    .map_or(String::new(), |it| format!(" [{it}]"));
+                text += &format!("  {part}: {}{event}\n", statement.text);
+            }
+        }
+    }
+    insta::assert_snapshot!("explanations", text);
+}
+
+#[test]
+fn every_expected_violation_in_the_catalog_has_an_incident_and_a_cause() {
+    let entries: Vec<_> = catalog::CATALOG
+        .iter()
+        .filter(|it| it.text.contains("verdict = \"violated\""))
+        .collect();
+    assert!(entries.len() > 50);
+    for entry in entries {
+        let (name, case) = (entry.name, Case::new(entry.name, &[]));
+        assert!(case.incidents.is_sorted_by_key(|it| it.event), "{name}");
+        for finding in case.run.findings() {
+            let covers = |it: &Arc<IncidentView>| {
+                it.guarantees.contains(&finding.guarantee)
+                    && it.at <= finding.at
+                    && (it.title != "stale read"
+                        || it.operation.as_ref() == finding.operations.last())
+            };
+            assert!(case.incidents.iter().any(covers), "{name}: {finding:?}");
+        }
+        for incident in case.incidents.iter().take(4) {
+            assert!(incident.at < case.run.now(), "{name}: {incident:?}");
+            let ExplanationView { cause, story, .. } = case.trace(incident);
+            assert!(!cause[0].text.starts_with("No cause"), "{name}: {cause:?}");
+            assert!((3..=7).contains(&story.len()), "{name}: {story:?}");
+            assert!(story.is_sorted_by_key(|it| it.event), "{name}");
+            assert!(
+                story.iter().any(|it| it.event == Some(incident.event)),
+                "{name}"
+            );
+            assert!(
+                cause
+                    .iter()
+                    .chain(&story)
+                    .filter(|it| it.event.is_some())
+                    .count()
+                    <= 9,
+                "{name}"
+            );
+            for statement in &story {
+                case.check_step(statement);
+            }
+        }
+    }
+}
+
+#[test]
+fn findings_about_one_read_are_one_incident() {
+    let case = Case::new("ddia/5-3", &[]);
+    assert_eq!(case.incidents.len(), 1);
+    assert_eq!(
+        case.incidents[0].guarantees,
+        ["read-your-writes-in-real-time", "read-your-writes"]
+    );
+}
+
+#[test]
+fn correct_runs_have_no_incidents_even_if_two_leaders_overlap() {
+    assert_eq!(Case::new("ddia/5-3", &["routing=leader"]).incidents, []);
+    assert_eq!(Case::new("failover/majority", &[]).incidents, []);
+}
+
+#[test]
+fn a_run_that_its_scenario_does_not_reproduce_gets_no_counterfactuals() {
+    let mut case = Case::new("ddia/5-3", &[]);
+    case.run.seek(5);
+    case.run
+        .inject(Injection::Inject(Fault::Pause { node: NodeId(2) }))
+        .unwrap();
+    case.run.run_to_end();
+    let statements = case.confirmed(&case.run.incidents()[0]).counterfactuals;
+    assert_eq!(statements.len(), 1);
+    assert!(statements[0].text.contains("no change was tested"));
+}
+
+#[test]
+fn the_shrunk_run_is_marked_as_a_separate_run() {
+    let case = Case::new("ddia/5-3", &[]);
+    let mut explanation = ExplanationView::default();
+    why::minimise(
+        &case.scenario,
+        SEED,
+        &*case.run,
+        &case.incidents[0],
+        &mut explanation,
+        &|_, _| true,
+    );
+    let minimal = explanation.minimal;
+    assert!(
+        minimal[0]
+            .text
+            .contains("has 2 operations, 0 faults and 3 nodes"),
+        "{minimal:?}"
+    );
+    assert!(minimal[1].text.contains("separate run"));
+    assert!(minimal.iter().any(|it| it.text.contains("still in flight")));
+    assert!(minimal.iter().all(|it| it.event.is_none()));
+}
+
+#[test]
+fn both_searches_stop_within_their_first_long_run() {
+    let case = Case::new("ddia/5-3", &["duration=150s"]);
+    let incident = &case.incidents[0];
+    let traced = case.trace(incident);
+    // Reruns are counted when they end, and the shrinker's runs when they begin.
+    for (search, runs_at_stop) in [why::confirm, why::minimise].into_iter().zip([0, 1]) {
+        let (calls, last_runs) = (AtomicU64::new(0), AtomicU64::new(0));
+        let mut explanation = traced.clone();
+        search(
+            &case.scenario,
+            SEED,
+            &*case.run,
+            incident,
+            &mut explanation,
+            &|_, runs| {
+                last_runs.store(runs, Relaxed);
+                calls.fetch_add(1, Relaxed) == 0
+            },
+        );
+        assert_eq!(
+            (calls.into_inner(), last_runs.into_inner()),
+            (2, runs_at_stop)
+        );
+        assert_eq!(explanation, traced);
+    }
+}
