@@ -37,15 +37,17 @@ pub trait Watch: Sync {
     /// A candidate is about to be run, on whichever thread.
     fn runs(&self) {}
 
-    /// A candidate has taken so many more steps.
-    fn stepped(&self, _count: u64) {}
-
     /// This is the size of the smallest scenario so far in which the check falls.
     fn found(&self, _smallest: Size) {}
 
     /// Whether to end with the smallest so far.
     fn is_enough(&self) -> bool {
         false
+    }
+
+    /// The same, given the number of candidates so far, which does not depend on who runs them.
+    fn is_enough_after(&self, _runs: u64) -> bool {
+        self.is_enough()
     }
 }
 
@@ -100,7 +102,7 @@ impl<'a> Lab<'a> {
     }
 
     /// How many candidates were looked at.
-    pub(super) fn runs(&self) -> u64 {
+    pub(crate) fn runs(&self) -> u64 {
         self.runs.get()
     }
 
@@ -127,7 +129,7 @@ impl<'a> Lab<'a> {
         self.count(1);
         self.watch.runs();
         let mut run = (self.open)(scenario.clone(), seed, keep);
-        advance(run.as_mut(), self.watch, &|_| false).ok_or(ShrinkError::Ended)?;
+        advance(run.as_mut(), self.watch, self.runs(), &|_| false).ok_or(ShrinkError::Ended)?;
         Ok(run)
     }
 
@@ -168,6 +170,7 @@ impl<'a> Goal<'a> {
         Trial {
             open: self.lab.open,
             watch: self.lab.watch,
+            runs: self.lab.runs(),
             seed: self.seed,
             asked: self.asked,
         }
@@ -175,7 +178,7 @@ impl<'a> Goal<'a> {
 
     /// Whether somebody has had enough. From then on no candidate passes, so that the smallest so far stays.
     pub(super) fn is_over(&self) -> bool {
-        self.lab.watch.is_enough()
+        self.lab.watch.is_enough_after(self.lab.runs())
     }
 
     /// Whether a candidate violates the check.
@@ -220,9 +223,15 @@ impl<'a> Goal<'a> {
         sturdily: bool,
     ) -> Option<(usize, Scenario)> {
         let trial = self.trial();
-        let test = move |index: usize| match sturdily {
-            true => trial.violates_sturdily(&make(index)),
-            false => trial.violates(&make(index), trial.seed) == Some(true),
+        let test = move |index: usize| {
+            let trial = Trial {
+                runs: trial.runs + index as u64 + 1,
+                ..trial
+            };
+            match sturdily {
+                true => trial.violates_sturdily(&make(index)),
+                false => trial.violates(&make(index), trial.seed) == Some(true),
+            }
         };
         let found = self.lab.hands.first(count, &test);
         self.lab.count(found.map_or(count, |index| index + 1));
@@ -237,6 +246,8 @@ impl<'a> Goal<'a> {
 /// What it takes to try a candidate, on whichever thread.
 #[derive(Clone, Copy)]
 struct Trial<'a> {
+    /// The number of candidates so far, this one included.
+    runs: u64,
     open: Open<'a>,
     watch: &'a dyn Watch,
     seed: Seed,
@@ -246,7 +257,7 @@ struct Trial<'a> {
 impl Trial<'_> {
     /// Whether a candidate violates the check; `None` where somebody ended it before that was known.
     fn violates(&self, scenario: &Scenario, seed: Seed) -> Option<bool> {
-        if self.watch.is_enough() {
+        if self.watch.is_enough_after(self.runs) {
             return None;
         }
         self.watch.runs();
@@ -256,14 +267,14 @@ impl Trial<'_> {
             verdict_of(&outcome, &self.asked.label()).holds == Some(false)
         };
         if !self.asked.is_online() {
-            advance(run.as_mut(), self.watch, &|_| false)?;
+            advance(run.as_mut(), self.watch, self.runs, &|_| false)?;
             return Some(falls(run.as_ref()));
         }
         // What such a check has seen it does not take back.
         let finding_count = |run: &dyn Session| run.evidence().map(Evidence::finding_count);
         loop {
             let before = finding_count(run.as_ref());
-            advance(run.as_mut(), self.watch, &|run| {
+            advance(run.as_mut(), self.watch, self.runs, &|run| {
                 finding_count(run) != before
             })?;
             // A view of a run that is over tells all that fell, at length.
@@ -293,23 +304,18 @@ impl Trial<'_> {
     }
 }
 
-/// Steps a run until it is over or `is_done` holds; `None` if the watcher ends it first.
+/// Steps a run until it is over or `is_done` holds; `None` if the watcher ends it first. `runs` is the number of candidates so far.
 fn advance(
     run: &mut dyn Session,
     watch: &dyn Watch,
+    runs: u64,
     is_done: &dyn Fn(&dyn Session) -> bool,
 ) -> Option<()> {
-    let mut reported = run.position();
     while run.step() && !is_done(run) {
-        if run.position().is_multiple_of(STEPS_AT_ONCE) {
-            watch.stepped(run.position() - reported);
-            reported = run.position();
-            if watch.is_enough() {
-                return None;
-            }
+        if run.position().is_multiple_of(STEPS_AT_ONCE) && watch.is_enough_after(runs) {
+            return None;
         }
     }
-    watch.stepped(run.position() - reported);
     Some(())
 }
 

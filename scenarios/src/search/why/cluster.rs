@@ -109,7 +109,7 @@ impl Narrative<'_> {
                 })
             });
             let input = self.last_statement().unwrap_or_default();
-            self.because(moment, format!("{a} and {b} computed different values of {}{input}. It ends as {full_a} on {a} and {full_b} on {b}.", key.key));
+            self.because(moment, format!("{a} and {b} arrived at different values of {}{input}. It ends as {full_a} on {a} and {full_b} on {b}.", key.key));
         }
         for change in last_changes.into_iter().flatten() {
             self.quote_notes(change.handler);

@@ -1,7 +1,5 @@
 //! The shrunk run, as part of an explanation.
 
-use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
-
 use seedbed_sim::Seed;
 
 use super::Progress;
@@ -12,36 +10,20 @@ use crate::session::{self, Session, checker_name};
 use crate::view::{ExplanationView, IncidentKind, IncidentView};
 
 const STAGE: &str = "shrinking";
+/// The budget is this many steps divided by the length of the run, within the limits below. Most candidates are far shorter.
+const STEPS_MAX: u64 = 100_000_000;
+const RUNS_MIN: u64 = 200;
 const RUNS_MAX: u64 = 3_000;
-/// The steps of all runs together. A longer run still gets four times its own length.
-const STEPS_MAX: u64 = 5_000_000;
 
 /// Ends the search when the budget is spent or the caller asks.
 struct Budget<'a> {
     progress: Progress<'a>,
-    steps_max: u64,
-    steps: AtomicU64,
-    runs: AtomicU64,
-    is_stopped: AtomicBool,
+    runs_max: u64,
 }
 
 impl Watch for Budget<'_> {
-    fn runs(&self) {
-        self.runs.fetch_add(1, Relaxed);
-    }
-
-    fn stepped(&self, count: u64) {
-        self.steps.fetch_add(count, Relaxed);
-    }
-
-    fn is_enough(&self) -> bool {
-        let runs = self.runs.load(Relaxed);
-        if !self.is_stopped.load(Relaxed) && !(self.progress)(STAGE, runs) {
-            self.is_stopped.store(true, Relaxed);
-        }
-        self.is_stopped.load(Relaxed)
-            || runs >= RUNS_MAX
-            || self.steps.load(Relaxed) >= self.steps_max
+    fn is_enough_after(&self, runs: u64) -> bool {
+        runs >= self.runs_max || !(self.progress)(STAGE, runs)
     }
 }
 
@@ -58,12 +40,9 @@ pub fn minimise(
     explanation.minimal.clear();
     let budget = Budget {
         progress,
-        steps_max: STEPS_MAX.max(4 * finished.position()),
-        steps: AtomicU64::new(0),
-        runs: AtomicU64::new(0),
-        is_stopped: AtomicBool::new(false),
+        runs_max: (STEPS_MAX / finished.position().max(1)).clamp(RUNS_MIN, RUNS_MAX),
     };
-    if budget.is_enough() {
+    if budget.is_enough_after(0) {
         return;
     }
     let Some(guarantee) = guarantee(finished, incident) else {
@@ -87,7 +66,7 @@ pub fn minimise(
         &lab,
     ) {
         Ok(shrunk) => describe(&shrunk),
-        Err(ShrinkError::Ended) if budget.is_stopped.load(Relaxed) => Vec::new(),
+        Err(ShrinkError::Ended) if lab.runs() < budget.runs_max => Vec::new(),
         Err(ShrinkError::Ended) => vec![
             "No smaller run was found within the budget. `seedbed shrink` searches for longer."
                 .to_owned(),

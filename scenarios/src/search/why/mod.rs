@@ -9,7 +9,7 @@
 //! | [`minimise`] | the smallest run that violates the same guarantee | [shrinking](super::shrink) |
 //!
 //! Most incidents come down to one question: why did this replica not have that update yet? [`propagation`] answers it. [`reads`],
-//! [`writes`] and [`cluster`] decide which replica and update to ask about, and [`narrative`] collects the statements.
+//! [`writes`], [`conflicts`] and [`cluster`] decide which replica and update to ask about, and [`narrative`] collects the statements.
 //!
 //! # Invariants
 //!
@@ -24,6 +24,7 @@
 //! message is taken to carry it if the handler that accepted, synced or applied the update sent it to a replica without the update.
 
 mod cluster;
+mod conflicts;
 mod counterfactuals;
 mod minimal;
 mod narrative;
@@ -40,7 +41,8 @@ use crate::session::evidence::Recording;
 use crate::view::{ExplanationView, IncidentKind, IncidentView};
 use narrative::{Narrative, plain};
 
-/// Receives the name of the stage and the number of runs so far, also during a long run. Returns false to stop.
+/// Receives the name of the stage and the number of runs so far, also during a long run. Returns false to stop, and must keep
+/// returning false after that.
 pub type Progress<'a> = &'a (dyn Fn(&str, u64) -> bool + Sync);
 
 /// The cause and the story of an incident of `finished`, a run of `scenario` that kept everything.

@@ -1,12 +1,12 @@
-//! Why an update was lost, duplicated, or accepted in conflict with another.
+//! Why an update was lost.
 
-use seedbed_sim::{EventId, Fault, Instant, NodeId, Span};
+use seedbed_sim::{Fault, Instant, NodeId, Span};
 
 use super::narrative::{Narrative, elapsed, noun, time};
 use super::propagation::{Deadline, Propagation, delivery_behind, is_clock_fault, stops};
-use crate::checkers::story::{object, quote_or_nothing, the_update};
-use crate::history::{Function, Operation, Value};
-use crate::session::evidence::{KeyHistory, Succession, ValueChange, shows};
+use crate::checkers::story::{quote_or_nothing, the_update};
+use crate::history::{Operation, Value};
+use crate::session::evidence::{Succession, ValueChange, shows};
 use crate::trace::{TraceEvent, What};
 use crate::view::Window;
 
@@ -219,18 +219,28 @@ impl<'a> Narrative<'a> {
             .syncs
             .iter()
             .any(|it| it.node == node && it.event < crash.event);
-        if !is_replaced && spread.key.appends.iter().any(|it| it.node == node) {
-            let state = if is_synced {
-                "Its disk had reported"
-            } else {
-                "It had not yet synced"
-            };
-            let suffix = if is_synced {
-                "as synced"
-            } else {
-                "to its disk"
-            };
-            self.because(None, format!("{state} {} {suffix}.", noun(spread.update)));
+        let mut replay = run.session.fork();
+        replay.seek_event(boot.event);
+        let position = spread.update.completed.as_ref()?.position;
+        if let Some(log) = replay
+            .evidence()?
+            .positions(node)
+            .filter(|_| position > 0 && !is_replaced)
+        {
+            let what = noun(spread.update);
+            if (log.applied + 1..=log.written).contains(&position) {
+                self.because(
+                    Some(boot),
+                    format!("Its log still held {what}, but it had yet to apply it again."),
+                );
+                return Some(());
+            }
+            if log.written < position && is_synced {
+                self.because(
+                    None,
+                    format!("Its log lost {what}, although its disk had reported it as synced."),
+                );
+            }
         }
         self.mention_faults(
             spread.update.invoked_at,
@@ -351,13 +361,33 @@ impl<'a> Narrative<'a> {
         let skew =
             Span::from_nanos(u64::try_from(error(first).saturating_sub(error(second))).ok()?);
         if first.at < second.at && second.at < first.at + skew {
-            self.because(Some(second), format!(
-                "{}'s clock was {} behind {}'s, so by their clocks {} came first, although it came {} later.",
-                self.name(second.node), elapsed(Instant::ZERO, Instant::ZERO + skew), self.name(first.node), the_update(later), elapsed(first.at, second.at)
-            ));
+            let (name, skew) = (
+                self.name(second.node),
+                elapsed(Instant::ZERO, Instant::ZERO + skew),
+            );
+            let clocks = if first.node == second.node {
+                format!("{name}'s clock had gone back by {skew}")
+            } else {
+                format!(
+                    "{name}'s clock was {skew} behind {}'s",
+                    self.name(first.node)
+                )
+            };
+            self.because(
+                Some(second),
+                format!(
+                    "{clocks}, so {} seemed the earlier one, although it came {} later.",
+                    the_update(later),
+                    elapsed(first.at, second.at)
+                ),
+            );
             self.mention_faults(first.at, second.at, &|it| {
                 is_clock_fault(&it.fault)
-                    && [first.node, second.node].contains(&it.fault.nodes()[0])
+                    && [first, second].iter().any(|event| {
+                        it.fault.nodes() == [event.node]
+                            && it.from <= event.at
+                            && it.to.is_none_or(|to| event.at <= to)
+                    })
             });
         }
         Some(())
@@ -371,194 +401,5 @@ impl<'a> Narrative<'a> {
             .filter_map(|it| history.find_write(history.key_id(operation.id), it))
             .map(|id| history.operation(id))
             .collect()
-    }
-
-    /// The last update of the witness besides the incident's own.
-    fn rival(&self) -> Option<&'a Operation> {
-        let own = self.subject()?;
-        self.witness()
-            .iter()
-            .map(|id| self.run.history.operation(*id))
-            .rfind(|it| it.is_update() && it.id != own.id && it.key == own.key)
-    }
-
-    pub(super) fn conflict(&mut self) -> Option<()> {
-        let (first, second) = (self.rival()?, self.subject()?);
-        self.step_reply(second);
-        self.step_reply(first);
-        self.unaware(first, second)
-    }
-
-    /// Explains why the replica that took `second` did not have `first`.
-    pub(super) fn unaware(&mut self, first: &'a Operation, second: &Operation) -> Option<()> {
-        let run = self.run;
-        let node = run.responses(second).last()?.node;
-        let arrival = run
-            .descendants(second)
-            .into_iter()
-            .find(|it| it.node == node && it.took().is_some())?;
-        let spread = Propagation::follow(run, first, run.reply(second).event)?;
-        spread.origin()?;
-        if spread.has(node, EventId(arrival.event.0 - 1)) {
-            return None;
-        }
-        let (name, client) = (self.name(node), self.client(second));
-        self.because(
-            Some(arrival),
-            format!(
-                "{name} did not have {} when {client} requested {}.",
-                the_update(first),
-                the_update(second)
-            ),
-        );
-        self.step(arrival, format!("{client}'s request reaches {name}"));
-        self.step_invocation(first);
-        match self.failover_without(&spread) {
-            Some(failover) => self.lost_in_failover(&spread, failover),
-            None => self.not_arrived(
-                &spread,
-                Deadline {
-                    event: arrival,
-                    action: &format!("handled {client}'s request"),
-                },
-            ),
-        }
-    }
-
-    pub(super) fn lost_update(&mut self) -> Option<()> {
-        let (run, first, second) = (self.run, self.rival()?, self.subject()?);
-        let read_before = |write: &Operation| {
-            run.history
-                .operations()
-                .rfind(|it| {
-                    it.id < write.id
-                        && it.session == write.session
-                        && it.key == write.key
-                        && it.is_ok()
-                })
-                .filter(|it| it.function == Function::Read)
-        };
-        let Some(read) = read_before(second).filter(|it| !shows(it.returned(), first)) else {
-            return self.conflict();
-        };
-        self.because(Some(run.reply(read)), format!(
-            "{} based {} on a read that returned {}, and so did not know of {} by {}. The store accepted both.",
-            self.client(second), the_update(second), quote_or_nothing(read.returned()), the_update(first), self.client(first)
-        ));
-        for operation in [second, first, read].into_iter().chain(read_before(first)) {
-            self.step_reply(operation);
-        }
-        Some(())
-    }
-
-    /// Looks for an update whose request changed the key each of two times that it was delivered.
-    pub(super) fn duplicated_effect(&mut self) -> Option<()> {
-        let (run, subject) = (self.run, self.subject()?);
-        let updates = || {
-            run.history
-                .operations()
-                .filter(|it| it.key == subject.key && it.is_update())
-        };
-        let key = KeyHistory::of_key_until(
-            run,
-            &subject.key,
-            updates().next()?.invoked_by..self.incident.event,
-            &|_| true,
-        );
-        let mut applied: Vec<(TraceEvent, &ValueChange)> = Vec::new();
-        for change in key
-            .changes
-            .iter()
-            .take_while(|it| it.handler.event <= self.incident.event)
-        {
-            let Some(send) = delivery_behind(run, change.handler).map(|it| run.event(it.cause))
-            else {
-                continue;
-            };
-            let root = run.ancestors(send.event).last()?;
-            // A client that coordinates also sends the result to the other replicas, in a different kind of message.
-            if run.is_replica(send.node)
-                || applied
-                    .first()
-                    .is_some_and(|(_, it)| it.handler.about != change.handler.about)
-            {
-                continue;
-            }
-            if let Some((_, first)) = applied.iter().find(|(it, _)| *it == root) {
-                let update = updates().find(|it| it.invoked_by == root.event)?;
-                let client = self.client(update);
-                let is_retry = delivery_behind(run, first.handler)?.cause != send.event;
-                let repeater = if is_retry {
-                    format!("{client} sent")
-                } else {
-                    "The network delivered".to_owned()
-                };
-                self.because(Some(change.handler), format!(
-                    "{repeater} {} twice, and it took effect both times: on {} at {}, and on {} at {}.",
-                    the_update(update), self.name(first.handler.node), time(first.handler.at), self.name(change.handler.node), time(change.handler.at)
-                ));
-                self.step_invocation(update);
-                self.step_change(&key.key, first);
-                self.step_change(&key.key, change);
-                if is_retry {
-                    self.step(send, format!("{client} sends the request again"));
-                }
-                self.step_change(
-                    &key.key,
-                    key.changes
-                        .iter()
-                        .find(|it| it.handler.event == self.incident.event)?,
-                );
-                return Some(());
-            }
-            applied.push((root, change));
-        }
-        None
-    }
-
-    pub(super) fn siblings(&mut self) -> Option<()> {
-        let (run, subject) = (self.run, self.subject()?);
-        let from = run.event(self.incident.event).cause;
-        let key = KeyHistory::of_key_until(run, &subject.key, from..self.incident.event, &|_| true);
-        let change = key
-            .changes
-            .iter()
-            .find(|it| it.handler.event == self.incident.event)?;
-        let values = change.after.as_ref()?.as_list()?;
-        let writes = self.writes_of(subject, values);
-        let (oldest, newest) = (
-            *writes.iter().min_by_key(|it| it.id)?,
-            *writes.iter().max_by_key(|it| it.id)?,
-        );
-        let name = self.name(change.handler.node);
-        self.because(Some(change.handler), format!(
-            "{name} treated {} as concurrent with {}, and kept both. That made {} siblings of {}.",
-            the_update(newest), the_update(oldest), values.len(), object(subject)
-        ));
-        self.step(
-            change.handler,
-            format!("{name} holds {} siblings", values.len()),
-        );
-        self.step_invocation(oldest);
-        self.step_invocation(newest);
-        let read = run.history.operations().rfind(|it| {
-            it.id < newest.id
-                && it.session == newest.session
-                && it.key == newest.key
-                && shows(it.returned(), oldest)
-        });
-        let client = self.client(newest);
-        if let Some(read) = read {
-            self.because(Some(run.reply(read)), format!("The two were not concurrent: {client} had read the older value before it wrote."));
-            self.step_reply(read);
-        } else if oldest.session == newest.session {
-            self.because(None, format!("{client} wrote both, one after the other."));
-        } else {
-            self.because(
-                None,
-                format!("{client} had not read the older value before it wrote."),
-            );
-        }
-        Some(())
     }
 }
