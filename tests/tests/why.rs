@@ -260,8 +260,11 @@ fn a_restarted_follower_that_still_has_the_write_in_its_log_does_not_blame_its_d
     let case = Case::new(
         "ddia/5-3",
         &[
-            r#"election={ timeout = "5s" }"#,
-            r#"fault+={ at = "700ms", until = "790ms", kind = "crash", node = "follower-1" }"#,
+            r#"election={ timeout = "150ms" }"#,
+            "step.1.at=500ms",
+            "link.1.delay=20ms",
+            "link.2.delay=20ms",
+            r#"fault+={ at = "700ms", until = "795ms", kind = "crash", node = "follower-1" }"#,
             "step.3.replica=follower-1",
         ],
     );

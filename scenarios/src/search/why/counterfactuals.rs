@@ -76,23 +76,26 @@ pub fn confirm(
     }
     let narrative = investigate(&run, incident);
     let mut tried = vec![scenario.clone()];
-    let mut prevented_count = 0;
+    let mut helpful = Vec::new();
     for alternatives in candidates(&narrative, seed) {
         for candidate in alternatives {
+            if helpful.contains(&candidate.scenario) {
+                break;
+            }
             if tried.contains(&candidate.scenario) {
                 continue;
             }
             let Some(rerun) = runner.run(&candidate.scenario, Keep::Everything) else {
                 return;
             };
-            tried.push(candidate.scenario);
+            tried.push(candidate.scenario.clone());
             match effect(&narrative, rerun.as_ref()) {
                 Some(Effect::Prevented(result)) => {
                     statements.insert(
-                        prevented_count,
+                        helpful.len(),
                         plain(format!("{}, {result}.", candidate.condition)),
                     );
-                    prevented_count += 1;
+                    helpful.push(candidate.scenario);
                     break;
                 }
                 Some(Effect::Persists(result)) if candidate.is_suspect => {
@@ -213,7 +216,7 @@ fn suggested(scenario: &Scenario) -> Vec<Candidate> {
         .filter_map(|suggestion| {
             let (_, changed) = edit::apply("rerun", &text, &suggestion.set).ok()?;
             let condition = match suggestion.set.as_slice() {
-                [only] if !only.ends_with('=') && !only.contains('{') => format!(
+                [only] if !only.ends_with('=') && !only.contains(['{', ' ']) => format!(
                     "With {} (\"{}\")",
                     only.replacen('=', " = ", 1),
                     suggestion.title
