@@ -19,7 +19,7 @@ use crate::history::OperationId;
 use seedbed_sim::{EventId, Fault, FaultId, Instant, NodeId, Span};
 
 pub use boxes::{BarsView, FactView, PartKind, PartView, RowView};
-pub use cluster::{ClusterShape, ClusterView, Flow, LinkView, MemberView};
+pub use cluster::{ClusterShape, ClusterView, Flow, LinkView, MemberView, PoolView};
 pub use columns::{Cell, Columns};
 pub use comparison::{ComparisonView, DifferenceView, PairView, Trend};
 pub use diagram::{

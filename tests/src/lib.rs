@@ -8,6 +8,7 @@
 //! | `nondeterminism` | the determinism check catches hash order at the first event that it changes |
 //! | `time_travel` | going to any place of a run of a million events is going there step by step |
 //! | `driving` | a run that is driven at random is the plain run with the same faults |
+//! | `figures` | the live diagram, the cluster view and the causes of events agree with the trace |
 //! | `browsers` | the same seed gives the same run under WebAssembly |
 //! | `catalog` | the scenarios of the catalog come out as they did before |
 //! | `editing` | assignments reach every setting, listed values apply, and the catalog's suggestions flip the same verdicts |

@@ -481,6 +481,12 @@ fn only_sessions_make_views() {
         "TreeView",
         "TreeLevelView",
         "PageView",
+        "DiagramView",
+        "ArrowView",
+        "BandView",
+        "ClusterView",
+        "LinkView",
+        "CausalityView",
     ];
     let mut makers = BTreeSet::new();
     for crate_name in ["scenarios", "tui", "book"] {
@@ -525,6 +531,11 @@ fn the_program_draws_views_and_computes_no_meaning() {
     name_only(&program, "seedbed_sim", &words);
     let panels = production("tui/src/panels");
     name_only(&panels, "seedbed_scenarios", &["view"]);
+    name_only(
+        &production("tui/src/figures"),
+        "seedbed_scenarios",
+        &["view"],
+    );
 }
 
 #[test]

@@ -9,6 +9,7 @@ mod determinism;
 mod driving;
 mod editing;
 mod experiment;
+mod figures;
 mod judged;
 mod multi_leader;
 mod nondeterminism;

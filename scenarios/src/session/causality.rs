@@ -10,7 +10,7 @@ use std::sync::Arc;
 use seedbed_sim::{ChunkedVec, EventId, Instant, NodeId, Record, RecordKind, Trace};
 
 use crate::file::model::Scenario;
-use crate::view::{CausalityView, LogLine};
+use crate::view::{CausalityView, LogLine, MessageKind};
 
 const CAUSES_MAX: usize = 64;
 const EFFECTS_MAX: usize = 512;
@@ -26,6 +26,8 @@ pub(super) struct CausalIndex {
     pub(super) heartbeats: ChunkedVec<EventId>,
     /// All other sends.
     pub(super) sends: ChunkedVec<EventId>,
+    /// The kinds of `sends`, in order of first use.
+    kinds: Vec<&'static str>,
     /// When nodes were down, in the order in which they went down.
     pub(super) downtimes: Arc<Vec<Downtime>>,
 }
@@ -71,12 +73,25 @@ impl CausalIndex {
                 self.heartbeats.push(event);
             } else {
                 self.sends.push(event);
+                let kind = trace.kind_of(record).0;
+                if !self.kinds.contains(&kind) {
+                    self.kinds.push(kind);
+                }
             }
         }
     }
 
+    /// Kinds are numbered in order of first use, so that those of one exchange get different colours.
+    pub(super) fn message_kind(&self, name: &'static str) -> MessageKind {
+        let number = self.kinds.iter().position(|it| *it == name);
+        MessageKind {
+            number: number.map(|it| it as u8),
+            name,
+        }
+    }
+
     /// Whether a send is of a periodic kind and belongs to no operation.
-    pub(super) fn is_heartbeat(&self, trace: &Trace, scenario: &Scenario, send: EventId) -> bool {
+    fn is_heartbeat(&self, trace: &Trace, scenario: &Scenario, send: EventId) -> bool {
         let periodic = scenario.cluster.protocol.family().periodic_kinds();
         trace
             .get(self.origin(send))

@@ -5,12 +5,13 @@ use std::collections::{BTreeMap, VecDeque};
 use seedbed_protocols::inspect::{Following, Inspect};
 use seedbed_sim::{ActiveFault, Instant, LinkState, NodeId, Span};
 
+use super::causality::CausalIndex;
 use super::core::Core;
-use super::diagram::message_kind;
 use super::plan::Plan;
 use super::protocol::Hosted;
+use crate::file::model::{Load, Scenario};
 use crate::history::History;
-use crate::view::{ClusterView, Flow, LinkView, MemberView};
+use crate::view::{ClusterView, Flow, LinkView, MemberView, PoolView};
 
 /// Up to this many replicas and services, every pair that a partition separates is listed.
 const ALL_CUTS_MAX: usize = 6;
@@ -21,6 +22,7 @@ const RECENT_OPERATIONS: usize = 32;
 struct Source<'a> {
     plan: &'a Plan,
     now: Instant,
+    index: &'a CausalIndex,
     history: &'a History,
     faults: &'a [ActiveFault],
     process: &'a dyn Fn(NodeId) -> Option<&'a dyn Inspect>,
@@ -32,6 +34,7 @@ pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>) -> ClusterView {
     Source {
         plan,
         now: world.now(),
+        index: &core.causal_index,
         history: &core.lifecycle.history,
         faults: world.faults(),
         process: &|id| world.process(id).map(|it| it as &dyn Inspect),
@@ -69,12 +72,17 @@ impl Source<'_> {
         }
         ClusterView {
             shape: initial.shape,
+            pools: scenario
+                .loads
+                .iter()
+                .filter_map(|it| pool(scenario, it))
+                .collect(),
             members: scenario.node_ids().map(member).collect(),
             links: links.into_values().collect(),
             kinds: protocol
                 .message_kinds()
                 .iter()
-                .map(|name| message_kind(scenario, name))
+                .map(|name| self.index.message_kind(name))
                 .collect(),
         }
     }
@@ -158,6 +166,15 @@ impl Source<'_> {
             is_faulty: there.is_faulty || back.is_faulty,
         }
     }
+}
+
+/// The clients of a load as one node, if there are more than two and they share a site.
+pub(super) fn pool(scenario: &Scenario, load: &Load) -> Option<PoolView> {
+    let clients = &scenario.clients[load.clients.clone()];
+    (clients.len() > 2 && clients.iter().all(|it| it.site == clients[0].site)).then(|| PoolView {
+        name: format!("{} ×{}", load.name, clients.len()),
+        nodes: scenario.client_id(load.clients.start)..scenario.client_id(load.clients.end),
+    })
 }
 
 /// A breadth-first spanning forest. Nodes that receive from nobody are preferred as roots.

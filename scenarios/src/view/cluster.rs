@@ -1,5 +1,7 @@
 //! The cluster at one moment: its shape, its links and the messages on them.
 
+use std::ops::Range;
+
 use seedbed_sim::{NodeId, Span};
 
 use super::MessageKind;
@@ -13,8 +15,19 @@ pub struct ClusterView {
     pub members: Vec<MemberView>,
     /// The links that replicate, that a client last used, or that a fault affects; one for each pair of nodes.
     pub links: Vec<LinkView>,
+    /// The clients that are drawn as one.
+    pub pools: Vec<PoolView>,
     /// The protocol's kinds of messages.
     pub kinds: Vec<MessageKind>,
+}
+
+/// The clients of one load, drawn as one node.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct PoolView {
+    /// The load's name and size, such as `user ×64`.
+    pub name: String,
+    /// The clients. The first stands for all.
+    pub nodes: Range<NodeId>,
 }
 
 /// An arrangement of replicas.

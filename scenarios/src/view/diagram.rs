@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
-use super::{AnomalyView, LogLine, OperationState};
+use super::{AnomalyView, LogLine, OperationState, PoolView};
 
 /// What a space-time diagram should show.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -36,7 +36,9 @@ pub struct DiagramView {
     pub axis: TimeAxis,
     /// The nodes that have a lane, from the top.
     pub lanes: Vec<NodeId>,
-    /// How many nodes pass the filter, including those without a lane.
+    /// The clients that share a lane. The rest of the view names only the first of each pool.
+    pub pools: Vec<PoolView>,
+    /// How many lanes pass the filter, including those that do not fit.
     pub lane_count: usize,
     /// Messages between the lanes, in the order in which they were sent.
     pub messages: Vec<ArrowView>,
@@ -118,8 +120,8 @@ pub enum Emphasis {
 /// A kind of message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct MessageKind {
-    /// Its number in its protocol, which keeps its colour the same throughout a run.
-    pub number: u8,
+    /// A number for its colour, which stays the same in a run; `None` if it has only been used for heartbeats.
+    pub number: Option<u8>,
     /// Its name, such as `append`.
     pub name: &'static str,
 }

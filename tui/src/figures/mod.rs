@@ -10,6 +10,8 @@ mod canvas;
 pub mod cluster;
 pub mod diagram;
 mod symbols;
+#[cfg(test)]
+mod tests;
 
 use seedbed_sim::{EventId, Instant, NodeId};
 

@@ -1,6 +1,6 @@
 //! The symbols that both figures use for nodes and for kinds of messages.
 
-use seedbed_scenarios::view::{MessageKind, NodeState, NodeView};
+use seedbed_scenarios::view::{MessageKind, NodeState, NodeView, PoolView};
 
 use super::canvas::{Canvas, Point, width};
 use crate::theme::{Tint, node_state};
@@ -27,13 +27,22 @@ pub(super) fn node_word(node: &NodeView) -> (&str, Tint) {
     }
 }
 
+/// The name of a node, or of its pool.
+pub(super) fn full_name<'a>(node: &'a NodeView, pools: &'a [PoolView]) -> &'a str {
+    pools
+        .iter()
+        .find(|it| it.nodes.contains(&node.id))
+        .map_or(&node.name, |it| &it.name)
+}
+
 /// A name in at most `columns`. A number at its end is kept, because it is what tells nodes apart.
-pub(super) fn node_name(node: &NodeView, columns: i32) -> String {
+pub(super) fn node_name(node: &NodeView, pools: &[PoolView], columns: i32) -> String {
     let fit = |text, columns: i32| crate::text::fit(text, columns.max(0) as usize);
-    let stem = node.name.trim_end_matches(|it: char| it.is_ascii_digit());
-    let number = &node.name[stem.len()..];
+    let name = full_name(node, pools);
+    let stem = name.trim_end_matches(|it: char| it.is_ascii_digit() || it == '×');
+    let number = &name[stem.len()..];
     match columns - width(number) {
-        _ if width(&node.name) <= columns || number.is_empty() => fit(&node.name, columns),
+        _ if width(name) <= columns || number.is_empty() => fit(name, columns),
         ..=3 => fit(
             &format!("{}{number}", stem.chars().next().unwrap_or(' ')),
             columns,
@@ -43,17 +52,21 @@ pub(super) fn node_name(node: &NodeView, columns: i32) -> String {
 }
 
 pub(super) fn kind_tint(kind: MessageKind) -> Tint {
-    Tint::Category(kind.number)
+    kind.number.map_or(Tint::Dim, Tint::Category)
 }
 
 /// The kinds of messages in a figure, each with a distinct abbreviation: `a` for `append`, `ao` for `append-ok`.
-pub(super) struct Key(Vec<(MessageKind, String)>);
+pub(super) struct Key {
+    entries: Vec<(MessageKind, String)>,
+    promoted: Vec<MessageKind>,
+}
 
 impl Key {
     pub(super) fn new(kinds: &mut dyn Iterator<Item = MessageKind>) -> Self {
         let mut entries: Vec<(MessageKind, String)> = Vec::new();
+        let order = |kind: MessageKind| (kind.number.is_none(), kind);
         for kind in kinds {
-            if let Err(index) = entries.binary_search_by_key(&kind, |it| it.0) {
+            if let Err(index) = entries.binary_search_by_key(&order(kind), |it| order(it.0)) {
                 entries.insert(index, (kind, String::new()));
             }
         }
@@ -69,16 +82,27 @@ impl Key {
                 .find(|code| entries.iter().all(|it| it.1 != *code))
                 .unwrap_or_else(|| name.to_owned());
         }
-        Self(entries)
+        Self {
+            entries,
+            promoted: Vec::new(),
+        }
     }
 
     pub(super) fn code(&self, kind: MessageKind) -> &str {
-        self.0.iter().find(|it| it.0 == kind).map_or("", |it| &it.1)
+        self.entries
+            .iter()
+            .find(|it| it.0 == kind)
+            .map_or("", |it| &it.1)
+    }
+
+    /// Marks a kind whose abbreviation is in the picture, so that a key that is too long drops others first.
+    pub(super) fn promote(&mut self, kind: MessageKind) {
+        self.promoted.push(kind);
     }
 
     /// The columns that [`draw`](Self::draw) needs.
     pub(super) fn width(&self) -> i32 {
-        self.0
+        self.entries
             .iter()
             .map(|(kind, code)| width(code) + width(kind.name) + 3)
             .sum()
@@ -86,7 +110,12 @@ impl Key {
 
     /// Draws the key in one row, up to the column `end`.
     pub(super) fn draw(&self, canvas: &mut Canvas<'_>, mut at: Point, end: i32) {
-        for (kind, code) in &self.0 {
+        let fits = at.x + self.width() <= end + 1;
+        let (first, rest): (Vec<_>, Vec<_>) = self
+            .entries
+            .iter()
+            .partition(|it| fits || self.promoted.contains(&it.0));
+        for (kind, code) in first.into_iter().chain(rest) {
             if at.x + width(code) + width(kind.name) + 2 > end {
                 if at.x <= end {
                     canvas.text(at.offset(-1, 0), "…", Tint::Dim);

@@ -8,11 +8,13 @@ use seedbed_sim::{Instant, Span};
 use crate::view::{AxisPoint, Delivery, DiagramView, TimeAxis};
 
 /// The position of the present in a full window. Messages in flight end to the right of it.
-const NOW: i64 = TimeAxis::WIDTH * 86 / 100;
+const NOW: i64 = TimeAxis::WIDTH * 84 / 100;
 /// The position of the first event in a window that is not full.
 const MARGIN: i64 = TimeAxis::WIDTH / 50;
 /// The length, in arbitrary units, of a gap as long as the threshold.
 const GAP: i64 = 10_000;
+/// An idle gap is compressed from this share of the threshold on.
+const IDLE_LIMIT: f64 = 0.3;
 /// A fitted axis makes room for the ends of at most this many bands.
 const FITTED_BANDS_MAX: usize = 8;
 
@@ -40,8 +42,12 @@ pub(super) fn linear(now: Instant, span: Span) -> TimeAxis {
 /// A constant scale. The picture grows to the right until it is full, and then scrolls.
 pub(super) fn scrolling(view: &DiagramView, hop: Span, columns: u16) -> TimeAxis {
     let threshold = hop.saturating_mul(2);
-    let mut points = measure(&event_times(view, Instant::ZERO, usize::MAX), threshold);
-    let gap_width = TimeAxis::WIDTH / (3 + i64::from(columns) / 20);
+    let mut points = measure(
+        view,
+        &event_times(view, Instant::ZERO, usize::MAX),
+        threshold,
+    );
+    let gap_width = TimeAxis::WIDTH / (3 + i64::from(columns) / 28);
     let length = points.last().map_or(0, |it| it.position * gap_width / GAP);
     for point in &mut points {
         point.position = point.position * gap_width / GAP + MARGIN.min(NOW - length);
@@ -52,7 +58,11 @@ pub(super) fn scrolling(view: &DiagramView, hop: Span, columns: u16) -> TimeAxis
 /// Everything from `view.from` to the present, at the scale that fills the window.
 pub(super) fn fitted(view: &DiagramView, hop: Span) -> TimeAxis {
     let threshold = hop.saturating_mul(3);
-    let mut points = measure(&event_times(view, view.from, FITTED_BANDS_MAX), threshold);
+    let mut points = measure(
+        view,
+        &event_times(view, view.from, FITTED_BANDS_MAX),
+        threshold,
+    );
     let length = points.last().map_or(0, |it| it.position).max(GAP);
     for point in &mut points {
         point.position = MARGIN + point.position * (NOW - MARGIN) / length;
@@ -83,16 +93,33 @@ fn event_times(view: &DiagramView, from: Instant, bands_max: usize) -> Vec<Insta
     times
 }
 
-fn measure(times: &[Instant], threshold: Span) -> Vec<AxisPoint> {
+/// Gives each time a position in units of [`GAP`].
+fn measure(view: &DiagramView, times: &[Instant], threshold: Span) -> Vec<AxisPoint> {
+    // A gap is idle unless an operation or a quick message spans it. That is known when the gap begins, so gaps never shrink.
+    let quick = view.messages.iter().filter(|it| {
+        matches!(
+            it.delivery,
+            Delivery::Delivered | Delivery::InFlight | Delivery::Rejected
+        ) && it.ends_at.since(it.left_at) <= threshold
+    });
+    let mut busy: Vec<_> = quick.map(|it| (it.left_at, it.ends_at)).collect();
+    busy.extend(view.operations.iter().map(|it| (it.from, it.to)));
+    busy.sort_unstable();
+    let mut busy = busy.into_iter().peekable();
+    let mut busy_until = Instant::ZERO;
     let mut points: Vec<AxisPoint> = Vec::with_capacity(times.len());
     for &at in times {
+        while let Some((_, to)) = busy.next_if(|it| it.0 < at) {
+            busy_until = busy_until.max(to);
+        }
         let (gap, start) = points
             .last()
             .map_or((Span::ZERO, 0), |it| (at.since(it.at), it.position));
         let ratio = gap.as_nanos() as f64 / threshold.as_nanos() as f64;
-        let is_compressed = gap > threshold;
+        let limit = if busy_until >= at { 1.0 } else { IDLE_LIMIT };
+        let is_compressed = ratio > limit;
         let length = if is_compressed {
-            1.0 + libm::log(ratio) / 16.0
+            limit * (1.0 + libm::log(ratio / limit) / 12.0)
         } else {
             ratio
         };

@@ -5,10 +5,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use seedbed_sim::{ChunkedVec, DropReason, EventId, Instant, NodeId, RecordKind};
 
 use super::filter::Filter;
-use super::{Source, Story, message_kind};
+use super::{Source, Story};
 use crate::history::{Completion, Operation};
 use crate::view::{
     ArrowView, Delivery, DiagramQuery, DiagramView, Emphasis, OperationBarView, OperationState,
+    TimeAxis,
 };
 
 /// How many of the latest sends, and of the latest operations, are examined.
@@ -55,9 +56,9 @@ impl<'a> Content<'a> {
                 .plan
                 .scenario
                 .node_ids()
-                .map(|id| lanes.contains(&id))
+                .map(|id| lanes.contains(&source.lane(id)))
                 .collect(),
-            budget: usize::from(query.columns) * (usize::from(query.rows.min(30)) + 20) / 110,
+            budget: usize::from(query.columns) * (usize::from(query.rows.min(30)) + 20) / 90,
         }
     }
 
@@ -135,7 +136,12 @@ impl<'a> Content<'a> {
     /// Keeps or drops messages of one origin together, so that what remains are whole exchanges. Ties are broken by a hash of the
     /// origin, so the same exchanges remain from frame to frame.
     fn thin(&self, view: &mut DiagramView) {
-        if view.messages.len() <= self.budget {
+        // A line across the whole window clutters it as much as several short ones.
+        let position = |at| view.axis.position(at).clamp(0, TimeAxis::WIDTH);
+        let cost = |it: &ArrowView| {
+            1 + ((position(it.ends_at) - position(it.left_at)) * 6 / TimeAxis::WIDTH) as usize
+        };
+        if view.messages.iter().map(cost).sum::<usize>() <= self.budget {
             return;
         }
         let origin = |message: &ArrowView| self.source.index.origin(message.event);
@@ -144,10 +150,10 @@ impl<'a> Content<'a> {
         let mut room = self.budget;
         for message in &view.messages {
             if message.emphasis == Emphasis::Stressed {
-                room = room.saturating_sub(1);
+                room = room.saturating_sub(cost(message));
                 continue;
             }
-            *sizes.entry(origin(message)).or_default() += 1;
+            *sizes.entry(origin(message)).or_default() += cost(message);
             if matches!(message.delivery, Delivery::Lost | Delivery::Rejected) {
                 lossy.insert(origin(message));
             }
@@ -158,7 +164,7 @@ impl<'a> Content<'a> {
                 .source
                 .trace
                 .get(*origin)
-                .is_some_and(|it| it.at >= view.from && self.has_lane[it.node.index()]);
+                .is_some_and(|it| self.has_lane[it.node.index()]);
             (
                 !is_visible,
                 !lossy.contains(origin),
@@ -173,11 +179,17 @@ impl<'a> Content<'a> {
             }
             room -= *size;
         }
+        // The operations of a pool overlap, so they go with their messages.
+        view.operations.retain(|bar| {
+            bar.emphasis == Emphasis::Stressed
+                || sizes.get(&bar.event).is_some_and(|it| *it > 0)
+                || view.pools.iter().all(|it| it.nodes.start != bar.node)
+        });
         let count = view.messages.len();
         view.messages.retain(|message| {
             let allowance = sizes.entry(origin(message)).or_default();
             message.emphasis == Emphasis::Stressed
-                || std::mem::replace(allowance, allowance.saturating_sub(1)) > 0
+                || std::mem::replace(allowance, allowance.saturating_sub(cost(message))) > 0
         });
         view.is_thinned |= view.messages.len() < count;
     }
@@ -277,9 +289,9 @@ impl<'a> Content<'a> {
             let left_at = Instant::from_nanos(send.detail);
             let arrow = |delivery, ends_at: Instant| ArrowView {
                 event,
-                from: send.node,
-                to: send.peer,
-                kind: message_kind(&source.plan.scenario, source.trace.kind_of(send).0),
+                from: source.lane(send.node),
+                to: source.lane(send.peer),
+                kind: source.index.message_kind(source.trace.kind_of(send).0),
                 left_at,
                 ends_at: ends_at.max(left_at),
                 delivery,

@@ -20,13 +20,25 @@ pub(super) fn choose(
 ) -> (Vec<NodeId>, usize) {
     let scenario = &source.plan.scenario;
     let mut eligible = eligible(source, filter);
+    for node in scenario.node_ids() {
+        let is_eligible = std::mem::take(&mut eligible[node.index()]);
+        eligible[source.lane(node).index()] |= is_eligible;
+    }
     let count = eligible.iter().filter(|it| **it).count();
-    let capacity = capacity(query.rows, count);
+    let mut capacity = capacity(query.rows, count);
+    if query.focus.is_some() && !story.nodes.is_empty() {
+        // Bystanders must not crowd the witness.
+        let involved = scenario
+            .node_ids()
+            .filter(|it| story.nodes.contains(it))
+            .count();
+        capacity = capacity.min(involved.max(usize::from(query.rows).saturating_sub(1) / 2));
+    }
     let servers = scenario.replicas.len() + scenario.services.len();
     let client_lanes = capacity.saturating_sub(servers).max(capacity.div_ceil(3));
 
     let mut ranked = filter.nodes.clone().unwrap_or_default();
-    ranked.extend(&story.nodes);
+    ranked.extend(story.nodes.iter().map(|it| source.lane(*it)));
     if story.nodes.is_empty() {
         ranked.extend(active_clients(source, filter).iter().take(client_lanes));
     }
@@ -106,6 +118,11 @@ fn active_clients(source: &Source<'_>, filter: &Filter) -> Vec<NodeId> {
             source.history.is_empty() || it.load.is_some_and(|load| active_loads[load])
         })
     };
-    clients.extend(scenario.node_ids().filter(is_active));
+    clients.extend(
+        scenario
+            .node_ids()
+            .filter(|id| source.lane(*id) == *id)
+            .filter(is_active),
+    );
     clients
 }

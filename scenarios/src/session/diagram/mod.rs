@@ -22,14 +22,15 @@ use seedbed_sim::{EventId, Instant, NodeId, RecordKind, Span, Trace};
 use self::content::{Content, Range};
 use self::filter::Filter;
 use super::causality::{CausalIndex, causes};
+use super::cluster::pool;
 use super::core::Core;
 use super::faults::FaultEntry;
 use super::logs;
 use super::plan::Plan;
 use super::protocol::Hosted;
-use crate::file::model::Scenario;
+use crate::file::model::Arrivals;
 use crate::history::{History, Operation, OperationId};
-use crate::view::{DiagramQuery, DiagramView, MessageKind, ReignView};
+use crate::view::{DiagramQuery, DiagramView, PoolView, ReignView};
 
 /// The messages of at most this many operations of a witness are stressed, the latest.
 const TRACED_OPERATIONS_MAX: usize = 8;
@@ -43,6 +44,7 @@ struct Source<'a> {
     history: &'a History,
     faults: &'a [FaultEntry],
     reigns: Vec<ReignView>,
+    pools: Vec<PoolView>,
     /// The send and the arrival time of each message in flight.
     in_flight: Vec<(EventId, Instant)>,
 }
@@ -65,6 +67,7 @@ pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>, query: &DiagramQuery)
         index: &core.causal_index,
         history: &core.lifecycle.history,
         faults: &core.lifecycle.faults,
+        pools: Vec::new(),
         reigns: logs::reigns(plan, core),
         in_flight: core.world.arrivals().collect(),
     };
@@ -73,9 +76,24 @@ pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>, query: &DiagramQuery)
 
 fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
     source.in_flight.sort_unstable();
-    let source = &source;
-    let filter = Filter::parse(&query.filter, source);
+    let filter = Filter::parse(&query.filter, &source);
     let witness = source.witness(query);
+    if witness.from.is_none()
+        && filter
+            .nodes
+            .iter()
+            .flatten()
+            .all(|it| source.plan.scenario.client(*it).is_none())
+    {
+        // An open load has many clients that are nearly always idle, so lanes of their own would be empty.
+        let scenario = &source.plan.scenario;
+        let open = scenario
+            .loads
+            .iter()
+            .filter(|it| matches!(it.arrivals, Arrivals::Open { .. }));
+        source.pools = open.filter_map(|it| pool(scenario, it)).collect();
+    }
+    let source = &source;
     let selection = query.selected.and_then(|event| source.selection(event));
     let story = selection.as_ref().unwrap_or(&witness);
     let (lanes, lane_count) = lanes::choose(source, query, &filter, story);
@@ -86,7 +104,8 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
         bands: bands::all(source, &lanes),
         lanes,
         lane_count,
-        selected: selected.map(|it| (it.node, it.at)),
+        pools: source.pools.clone(),
+        selected: selected.map(|it| (source.lane(it.node), it.at)),
         ..DiagramView::default()
     };
     if let Some(span) = query.span {
@@ -124,21 +143,10 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
 /// Fits the window to a story that begins at `from`.
 fn fit(content: &Content<'_>, from: Instant, source: &Source<'_>, view: &mut DiagramView) {
     view.from = from;
+    view.is_thinned = false;
     content.gather(Range::Since(from), view);
     content.prefer_story(view);
     view.axis = axis::fitted(view, source.hop());
-}
-
-pub(super) fn message_kind(scenario: &Scenario, name: &'static str) -> MessageKind {
-    let kinds = scenario.cluster.protocol.message_kinds();
-    let number = kinds
-        .iter()
-        .position(|it| *it == name)
-        .unwrap_or(name.len());
-    MessageKind {
-        number: number as u8,
-        name,
-    }
 }
 
 impl Source<'_> {
@@ -247,7 +255,16 @@ impl Source<'_> {
         self.history.operation(OperationId(index as u32))
     }
 
+    /// The node on whose lane a node is drawn.
+    fn lane(&self, node: NodeId) -> NodeId {
+        self.pools
+            .iter()
+            .find(|it| it.nodes.contains(&node))
+            .map_or(node, |it| it.nodes.start)
+    }
+
+    /// The lane of an operation's client.
     fn client(&self, operation: &Operation) -> NodeId {
-        self.plan.scenario.client_id(operation.session.0 as usize)
+        self.lane(self.plan.scenario.client_id(operation.session.0 as usize))
     }
 }

@@ -4,10 +4,11 @@
 //! cluster's shape. Each level of detail is tried in every orientation, and the first that leaves room for links wins. If none does,
 //! the nodes form a grid.
 
-use seedbed_scenarios::view::{ClusterShape, ClusterView, NodeView, View};
+use seedbed_scenarios::view::{ClusterShape, ClusterView, NodeView, PoolView, View};
 use seedbed_sim::NodeId;
 
 use crate::figures::canvas::{Dot, Point, width};
+use crate::figures::symbols::full_name;
 
 /// More replicas than this in one site always form a grid.
 const SHAPED_MAX: usize = 24;
@@ -15,7 +16,7 @@ const SHAPED_MAX: usize = 24;
 const LINK_ROOM: i32 = 8;
 
 /// A rectangle of cells.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, PartialEq)]
 pub(super) struct Region {
     pub(super) x: i32,
     pub(super) y: i32,
@@ -40,6 +41,8 @@ pub(super) struct Card {
 }
 
 pub(super) struct Layout<'a> {
+    /// The nodes that need a card: of a pool, only the first.
+    pub(super) nodes: Vec<&'a NodeView>,
     /// By node; `None` if there is no room for it.
     pub(super) cards: Vec<Option<Card>>,
     pub(super) sites: Vec<(&'a str, Region)>,
@@ -121,10 +124,10 @@ impl Region {
 
 impl Detail {
     /// A card at the origin that suits all of `nodes`.
-    fn size(self, nodes: &[&NodeView]) -> Region {
+    fn size(self, nodes: &[&NodeView], pools: &[PoolView]) -> Region {
         let name = nodes
             .iter()
-            .map(|it| width(&it.name))
+            .map(|it| width(full_name(it, pools)))
             .fold(1, i32::max)
             .min(16)
             + 2;
@@ -146,16 +149,28 @@ impl Detail {
 
 impl<'a> Layout<'a> {
     pub(super) fn new(view: &'a View, cluster: &ClusterView, area: Region) -> Self {
+        let is_pooled = |id| {
+            cluster
+                .pools
+                .iter()
+                .any(|it| it.nodes.contains(&id) && it.nodes.start != id)
+        };
+        let nodes: Vec<_> = view.nodes.iter().filter(|it| !is_pooled(it.id)).collect();
         let mut layout = Self {
+            nodes: nodes.clone(),
             cards: vec![None; view.nodes.len()],
             sites: Vec::new(),
             is_grid: false,
         };
-        if !layout.place_sites(view, cluster, area) {
+        if !layout.place_sites(&nodes, cluster, area) {
             layout.cards.fill(None);
             layout.sites.clear();
             layout.is_grid = false;
-            layout.place(&view.nodes.iter().collect::<Vec<_>>(), cluster, area);
+            layout.place(&nodes, cluster, area);
+        }
+        for pool in &cluster.pools {
+            let card = layout.card(pool.nodes.start);
+            layout.cards[pool.nodes.start.index()..pool.nodes.end.index()].fill(card);
         }
         layout
     }
@@ -165,15 +180,21 @@ impl<'a> Layout<'a> {
     }
 
     /// Returns whether there are sites and all their nodes found room.
-    fn place_sites(&mut self, view: &'a View, cluster: &ClusterView, mut area: Region) -> bool {
+    fn place_sites(
+        &mut self,
+        nodes: &[&'a NodeView],
+        cluster: &ClusterView,
+        mut area: Region,
+    ) -> bool {
         let members = |site: &str| {
-            view.nodes
+            nodes
                 .iter()
+                .copied()
                 .filter(|it| it.site == site)
                 .collect::<Vec<_>>()
         };
         let mut sites: Vec<&str> = Vec::new();
-        for node in &view.nodes {
+        for node in nodes {
             if !sites.contains(&&*node.site) && (node.is_replica || !node.site.is_empty()) {
                 sites.push(&node.site);
             }
@@ -183,7 +204,7 @@ impl<'a> Layout<'a> {
         }
         let outsiders = members("");
         if !sites.contains(&"") && !outsiders.is_empty() {
-            let Some((cards, rest)) = strip(&outsiders, area, Edge::Top) else {
+            let Some((cards, rest)) = strip(&outsiders, &cluster.pools, area, Edge::Top) else {
                 return false;
             };
             self.assign(&outsiders, cards);
@@ -195,7 +216,7 @@ impl<'a> Layout<'a> {
             }
             self.place(&members(site), cluster, region.inset(1, 1));
         }
-        self.cards.iter().all(Option::is_some)
+        nodes.iter().all(|it| self.card(it.id).is_some())
     }
 
     fn place(&mut self, nodes: &[&NodeView], cluster: &ClusterView, area: Region) {
@@ -203,11 +224,11 @@ impl<'a> Layout<'a> {
             self.is_grid |= nodes.len() > 6;
             let grids = [Detail::Lines, Detail::Name, Detail::ShortName]
                 .into_iter()
-                .map(|it| grid(nodes, it, area));
+                .map(|it| grid(nodes, &cluster.pools, it, area));
             grids
                 .into_iter()
                 .find(|it| it.len() == nodes.len())
-                .unwrap_or_else(|| grid(nodes, Detail::Glyph, area))
+                .unwrap_or_else(|| grid(nodes, &cluster.pools, Detail::Glyph, area))
         });
         self.assign(nodes, cards);
     }
@@ -260,7 +281,7 @@ fn shaped(nodes: &[&NodeView], cluster: &ClusterView, area: Region) -> Option<Ve
     let shapes = shapes(replicas, cluster);
     let strips: Vec<_> = [Edge::Top, Edge::Left]
         .into_iter()
-        .filter_map(|edge| Some((edge, strip(others, area, edge)?)))
+        .filter_map(|edge| Some((edge, strip(others, &cluster.pools, area, edge)?)))
         .collect();
     let attempts = [
         (Detail::Framed, LINK_ROOM),
@@ -275,7 +296,7 @@ fn shaped(nodes: &[&NodeView], cluster: &ClusterView, area: Region) -> Option<Ve
             for (rank, spots) in (0..).zip(&shapes) {
                 for root in [Edge::Top, Edge::Left] {
                     let Some(mut cards) =
-                        arrange(spots, detail, detail.size(replicas), *rest, root)
+                        arrange(spots, detail, detail.size(replicas, &[]), *rest, root)
                     else {
                         continue;
                     };
@@ -302,7 +323,12 @@ fn shaped(nodes: &[&NodeView], cluster: &ClusterView, area: Region) -> Option<Ve
 }
 
 /// Places clients and services along an edge. Returns their cards and the rest of the area.
-fn strip(nodes: &[&NodeView], area: Region, edge: Edge) -> Option<(Vec<Card>, Region)> {
+fn strip(
+    nodes: &[&NodeView],
+    pools: &[PoolView],
+    area: Region,
+    edge: Edge,
+) -> Option<(Vec<Card>, Region)> {
     if nodes.is_empty() {
         return Some((Vec::new(), area));
     }
@@ -316,17 +342,17 @@ fn strip(nodes: &[&NodeView], area: Region, edge: Edge) -> Option<(Vec<Card>, Re
                     area.height / 7,
                 ),
                 Edge::Top => area.split(edge, 1, (area.height + 1) / 6),
-                Edge::Left => area.split(edge, detail.size(nodes).width, area.width / 9),
+                Edge::Left => area.split(edge, detail.size(nodes, pools).width, area.width / 9),
             };
-            let cards = grid(nodes, detail, strip);
+            let cards = grid(nodes, pools, detail, strip);
             (cards.len() == nodes.len() && rest.width > 0 && rest.height > 0)
                 .then_some((cards, rest))
         })
 }
 
 /// As many of the nodes as fit, evenly spaced in reading order.
-fn grid(nodes: &[&NodeView], detail: Detail, area: Region) -> Vec<Card> {
-    let (size, count) = (detail.size(nodes), nodes.len() as i32);
+fn grid(nodes: &[&NodeView], pools: &[PoolView], detail: Detail, area: Region) -> Vec<Card> {
+    let (size, count) = (detail.size(nodes, pools), nodes.len() as i32);
     let rows_max = area.height / size.height;
     let mut columns = ((area.width + 1) / (size.width + 1)).min(count);
     if detail == Detail::Glyph && columns * rows_max < count {
@@ -414,6 +440,9 @@ fn shapes(replicas: &[&NodeView], cluster: &ClusterView) -> Vec<Vec<Spot>> {
         ClusterShape::Chain => vec![folded(count, count), folded(count, count.div_ceil(2))],
         ClusterShape::Ring => vec![circle(count), folded(count, count.div_ceil(2))],
         ClusterShape::Star => vec![star(), tree(&parents)],
+        ClusterShape::Tree if parents.iter().all(Option::is_none) => {
+            vec![circle(count), tree(&parents)]
+        }
         ClusterShape::Tree if count > 3 && parents[1..].iter().all(|it| *it == Some(0)) => {
             vec![tree(&parents), star()]
         }

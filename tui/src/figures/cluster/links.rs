@@ -3,7 +3,7 @@
 use seedbed_scenarios::view::{ClusterView, Flow, LinkView, MessageKind, MessageView, View};
 use seedbed_sim::{Instant, NodeId};
 
-use super::layout::{Detail, Layout};
+use super::layout::Layout;
 use crate::figures::Hit;
 use crate::figures::canvas::{Canvas, Dot, Pen, point, width};
 use crate::figures::symbols::{Key, kind_tint};
@@ -72,9 +72,9 @@ impl Route {
                         16
                     } else {
                         layout
-                            .cards
+                            .nodes
                             .iter()
-                            .flatten()
+                            .filter_map(|it| layout.card(it.id))
                             .filter(|it| it.region.contains(at))
                             .count()
                     }
@@ -82,7 +82,7 @@ impl Route {
                 .sum::<usize>()
         };
         let mut route = bent(0.0);
-        if layout.cards.len() <= DETOUR_CARDS_MAX && collisions(&route) > 0 {
+        if layout.nodes.len() <= DETOUR_CARDS_MAX && collisions(&route) > 0 {
             route = [0.0, 12.0, -12.0, 22.0, -22.0, 34.0, -34.0, 50.0, -50.0]
                 .map(bent)
                 .into_iter()
@@ -144,31 +144,24 @@ pub(super) fn draw(
     key: &Key,
     selected: NodeId,
 ) {
+    let distinct = distinct_links(view, cluster, layout);
     let is_selected = |link: &LinkView| link.from == selected || link.to == selected;
     let are_few = |is_counted: &dyn Fn(&LinkView) -> bool| {
-        cluster.links.iter().filter(|it| is_counted(it)).count() <= FEW_LINKS
+        distinct.iter().filter(|it| is_counted(it)).count() <= FEW_LINKS
     };
     let (few_faulty, few_selected) = (are_few(&|it| it.is_faulty), are_few(&is_selected));
-    let is_named = |node| {
-        layout
-            .card(node)
-            .is_some_and(|it| it.detail <= Detail::Name)
-    };
     let few_others = are_few(&|it| it.flow == Flow::None);
     let is_shown = |link: &&LinkView| {
         if layout.is_grid {
             (link.is_faulty && few_faulty) || (is_selected(link) && few_selected)
         } else {
-            link.flow != Flow::None
-                || link.is_faulty
-                || link.from == selected
-                || (few_others && is_named(link.from))
+            link.flow != Flow::None || link.is_faulty || link.from == selected || few_others
         }
     };
-    let routed = |link: &'_ LinkView| Route::new(canvas, layout, link.from, link.to);
-    let links: Vec<_> = cluster
-        .links
+    let routed = |link: &LinkView| Route::new(canvas, layout, link.from, link.to);
+    let links: Vec<_> = distinct
         .iter()
+        .copied()
         .filter(is_shown)
         .filter_map(|it| Some((it, routed(it)?)))
         .collect();
@@ -209,7 +202,54 @@ pub(super) fn draw(
             label(canvas, link, *route);
         }
     }
-    draw_messages(canvas, view, cluster, layout, key);
+    draw_messages(canvas, view, cluster, layout, key, &links);
+}
+
+/// The links without their look-alikes: of equal links between two cards, or of equal undirected links between two sites, the shortest.
+fn distinct_links<'a>(
+    view: &View,
+    cluster: &'a ClusterView,
+    layout: &Layout<'_>,
+) -> Vec<&'a LinkView> {
+    let region = |node| layout.card(node).map(|it| it.region);
+    let site = |node: NodeId| {
+        layout
+            .sites
+            .iter()
+            .position(|it| it.0 == view.nodes[node.index()].site)
+    };
+    let mut distinct: Vec<(_, usize, &LinkView)> = Vec::new();
+    for link in &cluster.links {
+        let (Some(from), Some(to)) = (region(link.from), region(link.to)) else {
+            continue;
+        };
+        let is_bundled = link.flow == Flow::BothWays || (link.flow == Flow::None && link.is_cut);
+        let ends = match (site(link.from), site(link.to)) {
+            (Some(one), Some(other))
+                if is_bundled && one != other && link.is_cut == link.is_cut_back =>
+            {
+                (
+                    layout.sites[one.min(other)].1,
+                    layout.sites[one.max(other)].1,
+                )
+            }
+            _ => (from, to),
+        };
+        let look = (
+            ends,
+            link.delay,
+            link.loss_per_million,
+            link.is_cut,
+            link.is_faulty,
+        );
+        let length = from.centre().steps_to(to.centre());
+        match distinct.iter_mut().find(|it| it.0 == look) {
+            Some(known) if length < known.1 => *known = (look, length, link),
+            Some(_) => {}
+            None => distinct.push((look, length, link)),
+        }
+    }
+    distinct.into_iter().map(|it| it.2).collect()
 }
 
 fn tint(link: &LinkView) -> Tint {
@@ -277,6 +317,7 @@ fn draw_messages(
     cluster: &ClusterView,
     layout: &Layout<'_>,
     key: &Key,
+    links: &[(&LinkView, Route)],
 ) {
     let are_few = view.in_flight.len() <= FEW_MESSAGES && !layout.is_grid;
     for (index, message) in view.in_flight.iter().enumerate() {
@@ -290,16 +331,16 @@ fn draw_messages(
         } else {
             let whole = message.arrives_at.since(message.left_at).as_nanos().max(1);
             (
-                "•",
+                if layout.is_grid { "·" } else { "•" },
                 (view.now.since(message.left_at).as_nanos() as f32 / whole as f32).min(1.0),
             )
         };
         let at = route.at(share).cell();
         if are_few {
-            let joins = |it: &LinkView| {
-                [(it.from, it.to), (it.to, it.from)].contains(&(message.from, message.to))
-            };
-            if !cluster.links.iter().any(joins) {
+            let ends = |it: &Route| (it.from.cell(), it.to.cell());
+            if view.in_flight.len() <= FEW_LINKS
+                && links.iter().all(|it| ends(&it.1) != ends(&route))
+            {
                 route.draw(
                     canvas,
                     Pen {

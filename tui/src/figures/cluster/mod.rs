@@ -21,6 +21,7 @@ use crate::theme::{Theme, Tint};
 /// The symbols of the picture and their meanings.
 pub const LEGEND: &[(&str, &str)] = &[
     ("★ ● ◇ ■", "leader or head, other replica, client, service"),
+    ("◇ user ×64", "the 64 clients of a load"),
     ("× ○ ◌", "down, paused, starting"),
     (
         "⊘",
@@ -35,7 +36,10 @@ pub const LEGEND: &[(&str, &str)] = &[
         "⠒⠒▸",
         "a link that replicates writes, with its mean delay and its loss",
     ),
-    ("⠂⠂⠂", "another link in use"),
+    (
+        "⠂⠂⠂",
+        "another link in use; equal links between two sites are drawn once",
+    ),
     (
         "✗ cut",
         "a link that is cut; an arrow shows a single direction",
@@ -85,9 +89,9 @@ pub fn draw(
             Tint::Strong,
         );
     }
-    for (node, card) in view.nodes.iter().zip(&layout.cards) {
-        if let Some(card) = card {
-            draw_card(&mut canvas, cluster, node, *card, selected);
+    for node in &layout.nodes {
+        if let Some(card) = layout.card(node.id) {
+            draw_card(&mut canvas, cluster, node, card, selected);
         }
     }
     let key = Key::new(
@@ -109,7 +113,7 @@ pub fn draw(
             .card(selected)
             .is_none_or(|it| it.detail > Detail::Lines)
     {
-        let mut pieces = vec![(node.name.clone(), Tint::Accent)];
+        let mut pieces = vec![(format!("{}:", node.name), Tint::Accent)];
         pieces.extend(status(node, &cluster.members[selected.index()]));
         pieces.extend(warnings(node));
         at.x += draw_pieces(&mut canvas, at, &pieces, end - at.x) + 2;
@@ -166,7 +170,7 @@ fn draw_card(
     let title = [
         (glyph.to_owned(), tint),
         (
-            node_name(node, room - 2),
+            node_name(node, &cluster.pools, room - 2),
             if is_selected {
                 Tint::Accent
             } else {
@@ -182,7 +186,8 @@ fn draw_card(
         status.append(&mut warnings);
     }
     // The glyph also gives the role, so the word goes first when room is short.
-    if pieces_width(&status) > room && node.state == NodeState::Up {
+    let is_redundant = detail == Detail::Lines && node.name.contains(&node.role);
+    if (is_redundant || pieces_width(&status) > room) && node.state == NodeState::Up {
         status.remove(0);
     }
     for (row, pieces) in (0..region.height).zip([&title[..], &status, &warnings]) {

@@ -27,6 +27,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
 
     // The linear stretches, which lie between the compressed ones.
     let mut stretches: Vec<(Instant, Instant)> = Vec::new();
+    let mut breaks = Vec::new();
     for pair in diagram.axis.points.windows(2) {
         let (from, to) = (pair[0].at.max(diagram.from), pair[1].at.min(diagram.to));
         match stretches.last_mut() {
@@ -34,7 +35,8 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
             _ if pair[1].is_compressed => {
                 let x = (plot.column(to) - 2).max(plot.column(from));
                 if x < now {
-                    canvas.glyph(point(x, row), "≈", Tint::Plain);
+                    canvas.rule(point(x, row), "≈", Tint::Plain);
+                    breaks.push(x);
                 }
                 stretches.push((to, to));
             }
@@ -42,13 +44,24 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
             None => stretches.push((from, to)),
         }
     }
-    for (from, to) in stretches {
-        draw_ticks(canvas, plot, from, to);
+    // Single events between two breaks are labelled last.
+    for is_single in [false, true] {
+        for &(from, to) in &stretches {
+            if (plot.column(to) - plot.column(from) < 3) == is_single {
+                draw_ticks(canvas, plot, &breaks, from, to);
+            }
+        }
     }
 }
 
 /// Labels the start of a linear stretch, unless the edge cuts it off, and round times within it.
-fn draw_ticks(canvas: &mut Canvas<'_>, plot: &Plot<'_>, from: Instant, to: Instant) {
+fn draw_ticks(
+    canvas: &mut Canvas<'_>,
+    plot: &Plot<'_>,
+    breaks: &[i32],
+    from: Instant,
+    to: Instant,
+) {
     let columns = (plot.dot(to, 0).x - plot.dot(from, 0).x) / 2.0;
     let least = (to.since(from).as_nanos() as f32 * TICK_COLUMNS / columns.max(0.01)) as u64;
     let power = 10_u64.pow(least.max(1_000).ilog10().min(17));
@@ -58,8 +71,14 @@ fn draw_ticks(canvas: &mut Canvas<'_>, plot: &Plot<'_>, from: Instant, to: Insta
         .find(|it| *it >= least)
         .unwrap_or(10 * power);
     let mut tick = |nanos: u64, precision: u64| {
-        let label = format!("┴{}", time(nanos / precision * precision));
+        let mut label = format!("┴{}", time(nanos / precision * precision));
         let at = point(plot.column(Instant::from_nanos(nanos)), plot.axis_row);
+        if breaks
+            .iter()
+            .any(|x| (at.x + 1..at.x + width(&label)).contains(x))
+        {
+            label.push('≈');
+        }
         if canvas.find_room(&[at], width(&label), 0).is_some() {
             canvas.text(at, &label, Tint::Dim);
         }
@@ -67,14 +86,14 @@ fn draw_ticks(canvas: &mut Canvas<'_>, plot: &Plot<'_>, from: Instant, to: Insta
     if plot.column(from) > plot.left {
         tick(
             from.as_nanos(),
-            if from == to {
+            if columns < 3.0 && from.as_nanos() >= 10_000_000 {
                 1_000_000
             } else {
                 power.min(1_000_000)
             },
         );
     }
-    if from < to {
+    if columns >= 3.0 {
         for multiple in (from.as_nanos().div_ceil(step)..=to.as_nanos() / step).take(64) {
             tick(multiple * step, 1);
         }

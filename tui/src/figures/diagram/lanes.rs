@@ -25,7 +25,7 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>, selected: NodeId) {
         };
         canvas.text(
             point(2, lane.row),
-            &node_name(lane.node, plot.left - 3),
+            &node_name(lane.node, &plot.diagram.pools, plot.left - 3),
             tint,
         );
         canvas.hit(point(0, lane.row), plot.left, Hit::Node(lane.node.id));
@@ -87,7 +87,12 @@ pub(super) fn label_bands(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
             );
             let places: Vec<Point> = rows
                 .iter()
-                .flat_map(|row| (from..=last).step_by(2).take(32).map(|x| point(x, *row)))
+                .flat_map(|row| {
+                    (from + 2..=last)
+                        .step_by(2)
+                        .take(32)
+                        .map(|x| point(x, *row))
+                })
                 .collect();
             if let Some(at) = canvas.find_room(&places, width(&label), 4) {
                 canvas.text(at, &label, band_style(band.kind).2);
@@ -141,6 +146,11 @@ pub(super) fn draw_operations(canvas: &mut Canvas<'_>, plot: &Plot<'_>) {
                 continue;
             };
             let (from, to) = (plot.column(bar.from), plot.column(bar.to));
+            // The cell where an operation begins may hold the outcome of the one before.
+            let is_adjacent = !is_stressed
+                && !canvas.is_free(point(from, row))
+                && canvas.is_free(point(from + 1, row));
+            let from = (from + i32::from(is_adjacent)).min(to);
             for x in from..to {
                 let is_start = x == from && bar.from >= plot.diagram.from;
                 canvas.glyph(
@@ -193,6 +203,9 @@ fn label_operation(canvas: &mut Canvas<'_>, plot: &Plot<'_>, bar: &OperationBarV
     let first = earlier
         .map_or(plot.left, |it| plot.column(it.to) + 2)
         .min(from);
+    let is_alone = !plot.diagram.operations.iter().any(|it| {
+        it.node == bar.node && it.event != bar.event && it.from < bar.to && bar.from < it.to
+    });
     let number = bar
         .witness
         .map_or_else(String::new, |it| format!("[{it}] "));
@@ -218,7 +231,7 @@ fn label_operation(canvas: &mut Canvas<'_>, plot: &Plot<'_>, bar: &OperationBarV
         if places.is_empty() || bar.witness.is_some() {
             places.push(point(to + 2, row));
         }
-        let inside = (to - from > columns + 2).then_some(point(from + 2, row));
+        let inside = (is_alone && to - from > columns + 2).then_some(point(from + 2, row));
         let clear = canvas.find_room(&places, columns, 0);
         if let Some(at) = clear
             .or(inside)

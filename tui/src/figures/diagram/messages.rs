@@ -40,14 +40,21 @@ impl Course {
                 ((x - start.x) / (end.x - start.x).max(0.01)).clamp(0.0, 1.0),
             )
         };
-        let tip = if message.delivery == Delivery::InFlight {
-            plot.dot(plot.diagram.to, 0).x
-        } else {
-            right
-        };
-        (end.x >= left && start.x <= right).then(|| Self {
-            start: at_x(left),
-            tip: at_x(tip),
+        let mut tip = at_x(right);
+        if message.delivery == Delivery::InFlight {
+            tip = at_x(plot.dot(plot.diagram.to, 0).x);
+            // On a lane, the message would seem to have arrived. Keep it in the last gap that it has crossed.
+            let back = 4.0 * (start.y - end.y).signum();
+            let mut rows =
+                (0..((start.y - tip.y) / back).ceil() as i32).map(|it| tip.y + it as f32 * back);
+            tip.y = rows
+                .find(|y| plot.is_gap((y / 4.0) as i32))
+                .unwrap_or(tip.y);
+        }
+        let visible = ((left - start.x) / (tip.x - start.x).max(0.01)).clamp(0.0, 1.0);
+        (tip.x >= left && start.x <= right).then(|| Self {
+            start: start.towards(tip, visible),
+            tip,
             end: at_x(right),
         })
     }
@@ -131,7 +138,7 @@ fn draw_head(canvas: &mut Canvas<'_>, plot: &Plot<'_>, message: &ArrowView, cour
 }
 
 /// Names each message beside its line if there is room, and otherwise abbreviates it.
-pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &Key) {
+pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &mut Key) {
     let mut courses = courses(plot);
     if courses.iter().any(|it| it.0.emphasis != Emphasis::Dimmed) {
         courses.retain(|it| it.0.emphasis != Emphasis::Dimmed);
@@ -145,13 +152,20 @@ pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &Key) {
         }
     }
     let is_sparse = courses.len() as i32 * 40 <= canvas.width * plot.axis_row;
-    // Of a broadcast, only the first message is named in full.
+    // One label serves all messages of a broadcast.
     let mut named: Option<&ArrowView> = None;
     for (message, course) in &courses {
-        let is_repeat =
-            named.is_some_and(|it| it.kind == message.kind && it.left_at == message.left_at);
-        let labels = [message.kind.name, key.code(message.kind)];
-        for label in &labels[usize::from(is_repeat || !is_sparse)..] {
+        if named.is_some_and(|it| {
+            (it.kind, it.from, it.left_at) == (message.kind, message.from, message.left_at)
+        }) {
+            continue;
+        }
+        let is_shallow =
+            course.tip.x - course.start.x > 6.0 * (course.tip.y - course.start.y).abs();
+        let is_long = course.tip.x - course.start.x > 6.0 * width(message.kind.name) as f32;
+        let code = key.code(message.kind).to_owned();
+        let labels = [message.kind.name, &code];
+        for label in &labels[usize::from(!is_sparse)..] {
             let columns = width(label);
             let is_code = *label == labels[1];
             let mut places = Vec::new();
@@ -159,19 +173,30 @@ pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &Key) {
                 let at = course.start.towards(course.tip, share).cell();
                 if is_code {
                     places.push(at);
-                } else if course.tip.x - course.start.x
-                    > 4.0 * (course.tip.y - course.start.y).abs()
-                {
-                    places.extend([-1, 1].map(|y| at.offset(-columns / 2, y)));
+                } else if is_shallow {
+                    places.extend([-1, 1, 0].map(|y| at.offset(-columns / 2, y)));
                 } else {
                     places.extend([1, -columns, 2, -columns - 1, 3].map(|x| at.offset(x, 0)));
                 }
             }
-            places.retain(|at| at.x >= plot.left && plot.is_gap(at.y));
-            if let Some(at) = canvas.find_room(&places, columns, if is_code { 2 } else { 0 }) {
+            let (from, to) = (plot.row(message.from), plot.row(message.to));
+            places.retain(|at| {
+                at.x >= plot.left
+                    && plot.is_gap(at.y)
+                    && (from.min(to)..from.max(to)).contains(&Some(at.y))
+            });
+            let covered_max = if is_code || (is_shallow && is_long) {
+                usize::MAX
+            } else {
+                0
+            };
+            if let Some(at) = canvas.find_room(&places, columns, covered_max) {
                 canvas.text(at, label, tint(message));
                 canvas.hit(at, columns, Hit::Event(message.event));
-                named = Some(*message).filter(|_| !is_code).or(named);
+                named = Some(*message);
+                if is_code {
+                    key.promote(message.kind);
+                }
                 break;
             }
         }
@@ -179,13 +204,17 @@ pub(super) fn label(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &Key) {
 }
 
 fn label_arrival(canvas: &mut Canvas<'_>, plot: &Plot<'_>, message: &ArrowView, course: &Course) {
-    let label = format!("in {}", text::short(message.ends_at.since(plot.diagram.to)));
+    let label = format!("+{}", text::short(message.ends_at.since(plot.diagram.to)));
     let (end, columns) = (course.end.cell(), width(&label));
     let x = (end.x - columns / 2).min(plot.right + 1 - columns);
     let mut places: Vec<Point> = [1, -1].map(|y| point(x, end.y + y)).into();
     places.retain(|at| at.x > plot.column(plot.diagram.to) && plot.is_gap(at.y));
     places.insert(0, end.offset(2, 0));
-    if let Some(at) = canvas.find_room(&places, columns, 0) {
+    let before = Some(end.offset(-columns, 0)).filter(|at| {
+        at.x >= plot.column(plot.diagram.to)
+            && (0..columns).all(|x| canvas.is_free(at.offset(x, 0)))
+    });
+    if let Some(at) = canvas.find_room(&places, columns, 0).or(before) {
         canvas.text(at, &label, tint(message));
     }
 }

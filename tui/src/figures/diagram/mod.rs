@@ -21,6 +21,7 @@ use crate::theme::{Theme, Tint};
 /// The symbols of the diagram and their meanings.
 pub const LEGEND: &[(&str, &str)] = &[
     ("★ ● ◇ ■", "leader or head, other replica, client, service"),
+    ("◇ user ×64", "the 64 clients of a load, on one lane"),
     (
         "┣━━✓",
         "an operation: ✓ succeeded, ✗ failed, ? outcome unknown, … open",
@@ -33,7 +34,10 @@ pub const LEGEND: &[(&str, &str)] = &[
         "⠑⠢▼",
         "a message, from sending to handling; the last row explains its letters",
     ),
-    ("•⠠▽", "a message in flight, and where it will arrive"),
+    (
+        "•⠠▽",
+        "a message in flight, and where and how soon it will arrive",
+    ),
     ("⠑⠢✗", "a lost message"),
     ("⠑⠢∥", "a message that waits at a cut or in an inbox"),
     (
@@ -84,7 +88,7 @@ pub fn draw(
         return Vec::new();
     }
     let plot = Plot::new(view, diagram, &canvas);
-    let key = Key::new(&mut diagram.messages.iter().map(|it| it.kind));
+    let mut key = Key::new(&mut diagram.messages.iter().map(|it| it.kind));
     axis::draw(&mut canvas, &plot);
     lanes::draw(&mut canvas, &plot, selected);
     lanes::draw_operations(&mut canvas, &plot);
@@ -98,7 +102,7 @@ pub fn draw(
     lanes::label_operations(&mut canvas, &plot);
     lanes::label_bands(&mut canvas, &plot);
     lanes::label_roles(&mut canvas, &plot);
-    messages::label(&mut canvas, &plot, &key);
+    messages::label(&mut canvas, &plot, &mut key);
     draw_footer(&mut canvas, &plot, &key);
     canvas.into_hits()
 }
@@ -119,7 +123,7 @@ fn draw_footer(canvas: &mut Canvas<'_>, plot: &Plot<'_>, key: &Key) {
     let (long, short) = match (diagram.is_thinned, diagram.hides_heartbeats) {
         (true, true) => ("heartbeats and some messages hidden", "some hidden"),
         (true, false) => ("some messages hidden", "some hidden"),
-        (false, true) => ("heartbeats hidden", "some hidden"),
+        (false, true) => ("heartbeats hidden", "heartbeats hidden"),
         (false, false) => ("", ""),
     };
     let omitted = if key.width() + width(long) <= canvas.width {
