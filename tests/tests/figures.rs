@@ -2,14 +2,14 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_scenarios::session::{Injection, Keep, Session};
+use seedbed_scenarios::session::{self, Injection, Keep, Session};
 use seedbed_scenarios::trace::What;
 use seedbed_scenarios::view::{
     BandKind, ClusterShape, Delivery, DiagramQuery, DiagramView, Emphasis, Flow, TimeAxis,
 };
-use seedbed_sim::{Direction, EventId, Fault, InFlight, Instant, LinkTarget, NodeId, Span};
+use seedbed_sim::{Direction, EventId, Fault, InFlight, Instant, LinkTarget, NodeId, Seed, Span};
 use seedbed_tests::long;
-use seedbed_tests::runs::{node, open, open_text};
+use seedbed_tests::runs::{node, open, parse};
 
 const TO_FOLLOWER: LinkTarget = LinkTarget {
     from: NodeId(0),
@@ -21,6 +21,10 @@ fn run_until(name: &str, millis: u64) -> Box<dyn Session> {
     let mut run = open(name, 1, Keep::Everything);
     run.run_until(Instant::from_millis(millis));
     run
+}
+
+fn open_text(text: &str, seed: u64) -> Box<dyn Session> {
+    session::open("test", parse(text), Seed(seed), Keep::Everything)
 }
 
 fn query() -> DiagramQuery {
@@ -173,6 +177,24 @@ fn filters_select_by_node_kind_and_key() {
     }
     assert!(run.diagram(&query()).hides_heartbeats);
     assert!(kinds(&whole(&*run, "heartbeat"), Emphasis::Normal).contains(&"heartbeat"));
+}
+
+#[test]
+fn a_key_is_found_among_thousands_of_later_messages() {
+    let mut run = open_text(&long::SCENARIO.replace("replicas = 5", "replicas = 40"), 1);
+    run.run_until(Instant::from_millis(100));
+    let all = run.operations();
+    let operation = all
+        .iter()
+        .skip(10)
+        .find(|one| all.iter().filter(|it| it.key == one.key).count() == 1)
+        .unwrap();
+    let diagram = run.diagram(&DiagramQuery {
+        filter: format!("key:{}", operation.key),
+        ..query()
+    });
+    assert_eq!(diagram.operations[0].event, operation.invoked_by);
+    assert_eq!(diagram.messages[0].left_at, operation.invoked_at);
 }
 
 #[test]

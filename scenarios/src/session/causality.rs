@@ -57,8 +57,13 @@ impl CausalIndex {
             self.event_count = number;
             let event = EventId(number.into());
             // A client's timers are retries, which belong to its operation. A replica's timers start something new.
+            // So does a sync that follows a sync: under group commit it serves later writes, and the chain may never end.
             let is_origin = record.cause == EventId::OUTSIDE
                 || record.kind == RecordKind::Invoke
+                || (record.kind == RecordKind::Synced
+                    && trace
+                        .get(record.cause)
+                        .is_some_and(|it| it.kind == RecordKind::Synced))
                 || (record.kind == RecordKind::Timer && scenario.client(record.node).is_none());
             let cause = self.edges_mut(record.cause);
             let edges = Edges {
@@ -95,7 +100,7 @@ impl CausalIndex {
         let periodic = scenario.cluster.protocol.family().periodic_kinds();
         trace
             .get(self.origin(send))
-            .is_some_and(|it| it.kind != RecordKind::Invoke)
+            .is_some_and(|it| !matches!(it.kind, RecordKind::Invoke | RecordKind::Synced))
             && trace
                 .get(send)
                 .is_some_and(|it| periodic.contains(&trace.kind_of(it).0))
@@ -125,7 +130,7 @@ impl CausalIndex {
         }
     }
 
-    /// The invocation, replica's timer, boot or fault that an event goes back to.
+    /// The invocation, replica's timer, group commit, boot or fault that an event goes back to.
     pub(super) fn origin(&self, event: EventId) -> EventId {
         EventId(self.edges(event).origin.into())
     }

@@ -13,7 +13,7 @@ use crate::view::{
 };
 
 /// How many of the latest sends, and of the latest operations, are examined.
-const SCANNED_MAX: usize = 4096;
+pub(super) const SCANNED_MAX: usize = 4096;
 /// How many sends, and how many operations, are gathered before thinning.
 const GATHERED_MAX: usize = 512;
 /// How many of those before a window are examined, because they may end inside it.
@@ -69,7 +69,8 @@ impl<'a> Content<'a> {
         if self.filter.kinds.is_some() {
             sends.extend(self.sends(&index.heartbeats, range, &mut view.is_thinned));
         }
-        sends.extend(self.story.events.iter().filter(|it| self.shows_send(**it)));
+        let wanted = self.story.events.iter().chain(&self.filter.latest_matches);
+        sends.extend(wanted.clone().filter(|it| self.shows_send(**it)));
         sends.sort_unstable();
         sends.dedup();
         view.messages = self.arrows(&sends);
@@ -86,11 +87,7 @@ impl<'a> Content<'a> {
         .take(GATHERED_MAX + LOOKBACK)
         .map(|it| (it.invoked_by, it))
         .collect();
-        let origins = self
-            .story
-            .events
-            .iter()
-            .filter(|it| index.origin(**it) == **it);
+        let origins = wanted.filter(|it| index.origin(**it) == **it);
         for operation in origins
             .filter_map(|it| self.source.operation_of(*it))
             .filter(|it| self.shows_operation(it))
@@ -406,7 +403,7 @@ fn labels(operation: &Operation) -> [String; 3] {
     let brief = if function.is_update() {
         format!("{name} {key}")
     } else {
-        format!("{name}{}", value(8))
+        format!("{name}{}", value(12))
     };
     [full, brief, name.to_owned()]
 }

@@ -3,13 +3,17 @@
 //! Words for the same field are alternatives, and all fields must match. A word matches the name that it spells in full or, if there
 //! is none, all names that contain it. A bare word belongs to the first of node, kind and key that it matches.
 
-use seedbed_sim::NodeId;
+use seedbed_sim::{EventId, NodeId, RecordKind};
 
 use super::Source;
+use super::content::SCANNED_MAX;
 use crate::history::Operation;
 
 /// How many of the latest operations are searched for names of operations.
 const RECENT_OPERATIONS: usize = 256;
+
+/// The messages of this many matching operations are found however long ago they were sent.
+const LATEST_MATCHES: usize = 4;
 
 /// A parsed filter. `None` lets everything pass.
 #[derive(Default)]
@@ -18,6 +22,8 @@ pub(super) struct Filter {
     /// Kinds of messages and of operations.
     pub(super) kinds: Option<Vec<&'static str>>,
     keys: Vec<KeyPattern>,
+    /// The invocations and sends of the latest operations that match by kind or key.
+    pub(super) latest_matches: Vec<EventId>,
 }
 
 enum KeyPattern {
@@ -30,6 +36,28 @@ impl Filter {
         let mut filter = Self::default();
         for word in text.split_whitespace() {
             filter.add(word, source);
+        }
+        if filter.needs_operation() {
+            let recent = source.history.operations().rev().take(SCANNED_MAX);
+            let matching: Vec<_> = recent
+                .filter(|it| filter.allows("", Some(it)))
+                .take(LATEST_MATCHES)
+                .collect();
+            filter
+                .latest_matches
+                .extend(matching.iter().map(|it| it.invoked_by));
+            for operation in matching {
+                let effects = source.index.effects(source.trace, operation.invoked_by);
+                let is_send = |event: &EventId| {
+                    source
+                        .trace
+                        .get(*event)
+                        .is_some_and(|it| it.kind == RecordKind::Send)
+                };
+                filter
+                    .latest_matches
+                    .extend(effects.into_iter().filter(is_send));
+            }
         }
         filter
     }

@@ -39,8 +39,25 @@ pub(super) fn choose(
 
     let mut ranked = filter.nodes.clone().unwrap_or_default();
     ranked.extend(story.nodes.iter().map(|it| source.lane(*it)));
-    if story.nodes.is_empty() {
-        ranked.extend(active_clients(source, filter).iter().take(client_lanes));
+    // The latest match first, each with the nodes that it reached.
+    for origin in filter
+        .latest_matches
+        .iter()
+        .filter(|it| source.index.origin(**it) == **it)
+    {
+        let events = filter
+            .latest_matches
+            .iter()
+            .filter(|it| source.index.origin(**it) == *origin);
+        ranked.extend(
+            events
+                .take(3)
+                .filter_map(|it| source.trace.get(*it))
+                .map(|it| source.lane(it.peer)),
+        );
+    }
+    if story.nodes.is_empty() && filter.latest_matches.is_empty() {
+        ranked.extend(active_clients(source).iter().take(client_lanes));
     }
     ranked.extend(
         source
@@ -99,16 +116,15 @@ fn eligible(source: &Source<'_>, filter: &Filter) -> Vec<bool> {
 }
 
 /// Scripted clients by their latest operation, then the clients of active loads in a fixed order, so that lanes do not flicker.
-fn active_clients(source: &Source<'_>, filter: &Filter) -> Vec<NodeId> {
+fn active_clients(source: &Source<'_>) -> Vec<NodeId> {
     let scenario = &source.plan.scenario;
     let mut clients = Vec::new();
     let mut active_loads = vec![false; scenario.loads.len()];
     let recent = source.history.operations().rev().take(RECENT_OPERATIONS);
     for operation in recent {
         let client = source.client(operation);
-        let is_wanted = filter.needs_operation() && filter.allows("", Some(operation));
         match scenario.client(client).and_then(|it| it.load) {
-            Some(load) if !is_wanted => active_loads[load] = true,
+            Some(load) => active_loads[load] = true,
             _ if !clients.contains(&client) => clients.push(client),
             _ => {}
         }

@@ -129,7 +129,9 @@ fn build(mut source: Source<'_>, query: &DiagramQuery) -> DiagramView {
     }
     content.finish(&mut view);
     if view.messages.is_empty() && view.operations.is_empty() {
-        view.notice = if !filter.is_empty() {
+        view.notice = if view.is_thinned {
+            Some("The window is too busy to search; shorten it".to_owned())
+        } else if !filter.is_empty() {
             Some(format!("Nothing here matches \"{}\"", query.filter.trim()))
         } else if source.index.sends.is_empty() {
             Some("No messages yet".to_owned())
@@ -179,9 +181,20 @@ impl Source<'_> {
             self.add(&mut story, operation.invoked_by);
         }
         for operation in traced {
-            for event in self.index.effects(self.trace, operation.invoked_by) {
-                if self.index.origin(event) == operation.invoked_by {
-                    self.add(&mut story, event);
+            // Under group commit, the sync that answers a write and ships it may have another origin.
+            let answer = operation
+                .completed
+                .as_ref()
+                .map(|it| self.index.origin(it.by));
+            for origin in answer
+                .filter(|it| *it > operation.invoked_by)
+                .into_iter()
+                .chain([operation.invoked_by])
+            {
+                for event in self.index.effects(self.trace, origin) {
+                    if self.index.origin(event) == origin {
+                        self.add(&mut story, event);
+                    }
                 }
             }
         }

@@ -327,7 +327,7 @@ fn draw_messages(
         let kind = kind_of(cluster, message);
         let tint = kind.map_or(Tint::Plain, kind_tint);
         let (glyph, share) = if message.arrives_at == Instant::NEVER {
-            ("∥", 0.15)
+            ("‖", 0.15)
         } else {
             let whole = message.arrives_at.since(message.left_at).as_nanos().max(1);
             (

@@ -48,7 +48,7 @@ pub const LEGEND: &[(&str, &str)] = &[
         "•a",
         "a message on its way; the last row explains its letters",
     ),
-    ("∥a", "a message held by a cut"),
+    ("‖a", "a message held by a cut"),
 ];
 
 /// Draws the cluster inside `area`, and returns what can be clicked.

@@ -32,6 +32,10 @@ pub(super) fn draw(canvas: &mut Canvas<'_>, plot: &Plot<'_>, selected: NodeId) {
         for x in plot.left..now {
             canvas.rule(point(x, lane.row), "─", Tint::Dim);
         }
+        // Early in a run, dashes show the room that the picture will grow into.
+        for x in now..plot.left + (plot.right - plot.left) * 5 / 6 {
+            canvas.rule(point(x, lane.row), "╌", Tint::Dim);
+        }
         canvas.rule(point(now, lane.row), "┤", Tint::Dim);
     }
     for band in &plot.diagram.bands {
@@ -217,6 +221,12 @@ fn label_operation(canvas: &mut Canvas<'_>, plot: &Plot<'_>, bar: &OperationBarV
     {
         let label = text::fit(format!("{number}{label}").trim_end(), 48);
         let columns = width(&label);
+        // The result of the last operation of a witness is the point of the picture, so it may take that room.
+        let first = if bar.witness.is_some() {
+            first.min(plot.right + 1 - columns).max(plot.left)
+        } else {
+            first
+        };
         let mut places = Vec::new();
         if plot.is_gap(row - 1) {
             places.extend(

@@ -115,7 +115,7 @@ fn draw_head(canvas: &mut Canvas<'_>, plot: &Plot<'_>, message: &ArrowView, cour
         Delivery::InFlight if Some(at.y) == plot.row(message.to) => (hollow, tint(message)),
         Delivery::InFlight => ("▷", tint(message)),
         Delivery::Lost | Delivery::Rejected => ("✗", Tint::Bad),
-        Delivery::Held | Delivery::Queued => ("∥", Tint::Doubtful),
+        Delivery::Held | Delivery::Queued => ("‖", Tint::Doubtful),
     };
     // Where an operation's bar has the cell, the head goes in the row before it.
     let before = course

@@ -39,7 +39,7 @@ pub const LEGEND: &[(&str, &str)] = &[
         "a message in flight, and where and how soon it will arrive",
     ),
     ("⠑⠢✗", "a lost message"),
-    ("⠑⠢∥", "a message that waits at a cut or in an inbox"),
+    ("⠑⠢‖", "a message that waits at a cut or in an inbox"),
     (
         "═══",
         "the node leads; red once a later epoch has another leader",
