@@ -25,4 +25,5 @@ mod storage;
 mod storage_planted;
 mod swarm;
 mod time_travel;
+mod views;
 mod why;

@@ -8,6 +8,9 @@
 //!   prints it.
 //! - When there would be one more, every other one goes, and the distance doubles. So at least half as many are left,
 //!   and a jump runs through at most two parts in `COUNT_MAX` of a long run.
+//!
+//! Someone who steps back once will do it again. A short way back therefore leaves a few *temporary* checkpoints, ever closer
+//! together towards its target, so that the next steps back replay little.
 
 use std::sync::Arc;
 
@@ -16,10 +19,14 @@ pub(super) const COUNT_MAX: usize = 96;
 /// How many steps lie between them at first.
 const STEPS_MIN: u64 = 512;
 
+/// Temporary checkpoints lie at the last multiple of each of these before the target.
+const TEMPORARY_SPACINGS: [u64; 3] = [16_384, 2_048, 256];
+
 /// Forks of a run, in the order of their steps. The first is the beginning, and never goes.
 #[derive(Debug)]
 pub(super) struct Checkpoints<T> {
     list: Vec<(u64, Arc<T>)>,
+    temporary: Vec<(u64, Arc<T>)>,
     distance_steps: u64,
 }
 
@@ -27,6 +34,7 @@ impl<T> Clone for Checkpoints<T> {
     fn clone(&self) -> Self {
         Self {
             list: self.list.clone(),
+            temporary: self.temporary.clone(),
             distance_steps: self.distance_steps,
         }
     }
@@ -37,6 +45,7 @@ impl<T> Checkpoints<T> {
     pub(super) fn new(beginning: T) -> Self {
         Self {
             list: vec![(0, Arc::new(beginning))],
+            temporary: Vec::new(),
             distance_steps: STEPS_MIN,
         }
     }
@@ -67,18 +76,38 @@ impl<T> Checkpoints<T> {
         }
     }
 
+    /// The run has come to `step` while it replays to `target`: keeps a temporary fork of it if one is due.
+    pub(super) fn approach(&mut self, step: u64, target: u64, fork: impl FnOnce() -> T) {
+        let is_due = |step: u64| {
+            TEMPORARY_SPACINGS
+                .iter()
+                .any(|spacing| step == target - target % spacing)
+        };
+        if is_due(step) {
+            self.temporary
+                .retain(|(kept, _)| *kept < step && is_due(*kept));
+            self.temporary.push((step, Arc::new(fork())));
+        }
+    }
+
     /// The last one for which `is_before` holds, with its step; else the beginning.
     pub(super) fn last(&self, is_before: impl Fn(u64, &T) -> bool) -> (u64, &T) {
         let index = self
             .list
             .partition_point(|(step, one)| is_before(*step, one));
-        let (step, one) = &self.list[index.saturating_sub(1)];
+        let lasting = &self.list[index.saturating_sub(1)];
+        let (step, one) = self
+            .temporary
+            .iter()
+            .rfind(|(step, one)| *step > lasting.0 && is_before(*step, one))
+            .unwrap_or(lasting);
         (*step, one)
     }
 
     /// Forgets those from `step` on: that future will not be.
     pub(super) fn forget_from(&mut self, step: u64) {
         self.list.retain(|(one, _)| *one < step);
+        self.temporary.retain(|(one, _)| *one < step);
     }
 }
 
@@ -126,6 +155,22 @@ mod tests {
         }
         checkpoints.forget_from(3 * STEPS_MIN);
         assert_eq!(checkpoints.last(|_, _| true).0, 2 * STEPS_MIN);
+    }
+
+    #[test]
+    fn repeated_steps_back_replay_little() {
+        let mut checkpoints = Checkpoints::new(0);
+        (1..=1_000_000).for_each(|step| checkpoints.pass(step, || step));
+        let mut replayed = 0;
+        for target in (990_000..995_000).rev() {
+            let (start, _) = checkpoints.last(|step, _| step <= target);
+            (start + 1..=target).for_each(|step| checkpoints.approach(step, target, || step));
+            replayed += target - start;
+            assert!(checkpoints.temporary.len() <= TEMPORARY_SPACINGS.len());
+        }
+        assert!(replayed / 5_000 < 150, "{replayed} steps");
+        checkpoints.forget_from(985_000);
+        assert!(checkpoints.last(|_, _| true).0 < 985_000);
     }
 
     #[test]

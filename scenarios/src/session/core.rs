@@ -19,7 +19,7 @@ use super::contents::final_state;
 use super::driver::Planned;
 use super::engine_events::EngineEvents;
 use super::faults::{FaultEntry, follow_switches};
-use super::judgement::judge;
+use super::judgement::{final_findings, judge};
 use super::lags::Lags;
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
 use super::operations::{Answer, Ask, Invoked};
@@ -28,13 +28,14 @@ use super::probe::probe;
 use super::protocol::{Hosted, build_world};
 use super::reigns::{Reigns, Seen};
 use super::rest::busy;
+use super::sections::shows_stale_reads;
 use super::storage::judge_bounds;
 use super::vacancies::Vacancies;
 use super::{Injection, event_text};
 use crate::bounds::BoundFact;
 use crate::checkers::{FinalState, News, Verdict, Witness};
 use crate::history::OperationId;
-use crate::measures::{Divergence, Loss, Typing};
+use crate::measures::{Divergence, Loss, StaleReads, Typing};
 use crate::view::AnomalyView;
 
 /// What the world said during one step.
@@ -138,6 +139,10 @@ pub(super) struct Core<P: Hosted> {
     pub(super) in_witness: Arc<BTreeSet<OperationId>>,
     /// What all checks say of a run that is over.
     pub(super) final_verdicts: Option<Arc<Vec<Verdict>>>,
+    /// The anomalies that only the final checks found; kept when the whole trace is.
+    pub(super) final_findings: Option<Vec<Arc<AnomalyView>>>,
+    /// Kept up to date in runs that are watched and have a section for them.
+    pub(super) stale_reads: Option<StaleReads>,
     /// How many acknowledged updates are gone in the end, where that can be measured.
     pub(super) loss: Option<Loss>,
     /// What became of typed words, in a run that is over.
@@ -195,6 +200,9 @@ impl<P: Hosted> Core<P> {
             withdrawn: Arc::default(),
             in_witness: Arc::default(),
             final_verdicts: None,
+            final_findings: None,
+            stale_reads: (plan.trace == TraceLevel::Full && shows_stale_reads(plan))
+                .then(StaleReads::default),
             loss: None,
             typing: None,
             divergence: None,
@@ -410,6 +418,9 @@ impl<P: Hosted> Core<P> {
             ladder, history, ..
         } = &mut self.lifecycle;
         if ladder.next() < history.end() {
+            if let Some(stale_reads) = &mut self.stale_reads {
+                stale_reads.observe(history);
+            }
             let mut news = Vec::new();
             ladder.observe(history, &mut news);
             for it in news {
@@ -558,6 +569,7 @@ impl<P: Hosted> Core<P> {
         let explains = plan.trace == TraceLevel::Full;
         let judged = judge(plan, &self.lifecycle, &state, (now, explains));
         self.final_verdicts = Some(Arc::new(judged.verdicts));
+        self.final_findings = explains.then(|| final_findings(plan, self));
         self.loss = judged.loss;
         self.typing = judged.typing;
         self.divergence = judged.divergence.map(Arc::new);

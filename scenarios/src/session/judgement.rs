@@ -42,24 +42,29 @@ pub(super) fn told<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Verdict> {
 
 /// The guarantees that fell: as the run went on, and then by the final checks.
 pub(super) fn findings<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Arc<AnomalyView>> {
+    let mut findings: Vec<Arc<AnomalyView>> = standing_anomalies(core).cloned().collect();
+    match &core.final_findings {
+        Some(kept) => findings.extend_from_slice(kept),
+        None if core.is_over() => findings.extend(final_findings(plan, core)),
+        None => {}
+    }
+    findings
+}
+
+/// The anomalies that only the final checks of a finished run found.
+pub(super) fn final_findings<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Arc<AnomalyView>> {
     let online: Vec<Arc<AnomalyView>> = standing_anomalies(core).cloned().collect();
-    let verdicts = match core.is_over() {
-        true => told(plan, core),
-        false => Vec::new(),
-    };
-    let at_the_end = only_at_the_end(&verdicts, &online);
-    let at_the_end = at_the_end.filter_map(|verdict| {
-        let witness = verdict.witness()?.clone();
-        let at = witness.at;
-        Some(Arc::new(anomaly_view(
-            verdict.label(),
-            witness,
-            at,
-            core.step,
-        )))
-    });
-    let at_the_end: Vec<_> = at_the_end.collect();
-    online.into_iter().chain(at_the_end).collect()
+    only_at_the_end(&told(plan, core), &online)
+        .filter_map(|verdict| {
+            let witness = verdict.witness()?;
+            Some(Arc::new(anomaly_view(
+                verdict.label(),
+                witness.clone(),
+                witness.at,
+                core.step,
+            )))
+        })
+        .collect()
 }
 
 /// Those of the final verdicts that say something that was not found as the run went on.
@@ -192,11 +197,18 @@ pub(super) fn is_met(expectation: &Expectation, verdicts: &[Verdict]) -> Option<
 }
 
 pub(super) fn expectation_views<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<ExpectationView> {
-    let verdicts = verdicts(core);
+    let Lifecycle {
+        ladder, history, ..
+    } = &core.lifecycle;
     let is_over = core.is_over();
     let expectations = plan.scenario.expectations.iter();
     let view = |expectation: &Expectation| {
-        let met = is_met(expectation, &verdicts);
+        let met = match &core.final_verdicts {
+            Some(verdicts) => is_met(expectation, verdicts),
+            None => ladder
+                .holds(history, expectation.check, expectation.terms)
+                .map(|holds| holds == (expectation.verdict == ExpectedVerdict::Holds)),
+        };
         // What holds so far may still fall, and what has fallen stays so.
         let is_final = is_over || met == Some(expectation.verdict == ExpectedVerdict::Violated);
         ExpectationView {

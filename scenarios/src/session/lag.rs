@@ -3,12 +3,7 @@
 use seedbed_protocols::inspect::Positions;
 use seedbed_sim::{ChunkedVec, Instant, Span};
 
-/// From this instant on, a replica was so far. `None`: it was down.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-struct Point {
-    at: Instant,
-    applied: Option<u64>,
-}
+use super::lag_points::{Point, Points};
 
 /// From this instant on, the end of the replicated log was here.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -37,6 +32,20 @@ pub(super) struct Lag {
     pub(super) time: Span,
 }
 
+impl Lag {
+    /// The larger of each measure. `None` stands for a replica that was down.
+    pub(super) fn worse(one: Option<Self>, other: Option<Self>) -> Option<Self> {
+        let (Some(one), Some(other)) = (one, other) else {
+            return one.or(other);
+        };
+        Some(Self {
+            entries: one.entries.max(other.entries),
+            bytes: one.bytes.max(other.bytes),
+            time: one.time.max(other.time),
+        })
+    }
+}
+
 impl End {
     fn since(self, before: Self) -> Self {
         Self {
@@ -47,6 +56,9 @@ impl End {
 
     /// The bytes of so many of these entries, if all are alike.
     fn share(self, entries: u64) -> u64 {
+        if entries == 0 {
+            return 0;
+        }
         let share = u128::from(self.bytes) * u128::from(entries) / u128::from(self.written.max(1));
         u64::try_from(share).unwrap_or(u64::MAX)
     }
@@ -58,7 +70,9 @@ impl End {
 #[derive(Clone, Debug)]
 pub(super) struct LagLog {
     tips: ChunkedVec<Tip>,
-    replicas: Vec<ChunkedVec<Point>>,
+    /// When the log lost its end, and the index of that tip.
+    truncations: Vec<(Instant, usize)>,
+    replicas: Vec<Points>,
     /// How far each replica has written, or what it keeps while it is down.
     keeps: Vec<Positions>,
     /// What each has appended to its log since it started, in bytes.
@@ -68,13 +82,15 @@ pub(super) struct LagLog {
 impl LagLog {
     pub(super) fn new(replicas: usize) -> Self {
         // Nothing is written yet, so nobody is behind.
-        let mut beginning = ChunkedVec::default();
+        let mut beginning = Points::default();
         beginning.push(Point {
             at: Instant::ZERO,
             applied: Some(0),
+            peak: None,
         });
         Self {
             tips: ChunkedVec::default(),
+            truncations: Vec::new(),
             replicas: vec![beginning; replicas],
             keeps: vec![Positions::default(); replicas],
             appended_bytes: vec![0; replicas],
@@ -95,14 +111,17 @@ impl LagLog {
             ..before
         });
         let bytes_before = std::mem::replace(&mut self.appended_bytes[replica], appended_bytes);
-        let written = self
-            .keeps
-            .iter()
-            .map(|keeps| keeps.written)
-            .max()
-            .unwrap_or(0);
         let last = self.tips.last().copied();
         let last_end = last.map_or(End::default(), |tip| tip.end);
+        let written = if self.keeps[replica].written < before.written {
+            self.keeps
+                .iter()
+                .map(|keeps| keeps.written)
+                .max()
+                .unwrap_or(0)
+        } else {
+            last_end.written.max(self.keeps[replica].written)
+        };
         if written != last_end.written {
             let grows = last.is_some_and(|tip| tip.end.written < written);
             let here = self.tips.len();
@@ -116,6 +135,7 @@ impl LagLog {
                 };
                 last_end.bytes + news.share(written - last_end.written)
             } else {
+                self.truncations.push((at, here));
                 self.bytes_up_to(written)
             };
             self.tips.push(Tip {
@@ -125,9 +145,13 @@ impl LagLog {
             });
         }
         let applied = positions.map(|positions| positions.applied);
-        let points = &mut self.replicas[replica];
-        if points.last().is_none_or(|point| point.applied != applied) {
-            points.push(Point { at, applied });
+        let previous = self.replicas[replica]
+            .last()
+            .and_then(|point| point.applied);
+        if previous != applied {
+            let tips = self.tips.partition_point(|tip| tip.at < at);
+            let peak = previous.map(|previous| self.lag(previous, tips, at));
+            self.replicas[replica].push(Point { at, applied, peak });
         }
     }
 
@@ -223,47 +247,26 @@ impl LagLog {
     /// How far a replica is behind at `at`; `None` while it is down.
     pub(super) fn at(&self, replica: usize, at: Instant) -> Option<Lag> {
         let points = &self.replicas[replica];
-        let index = points.partition_point(|point| point.at <= at);
-        let applied = points.get(index.checked_sub(1)?)?.applied?;
+        let applied = points.applied_after(points.count_at(at))?;
         Some(self.lag(applied, self.tips_at(at), at))
     }
 
     /// The furthest that a replica was behind from `from` to `to`; `None` when it was down all the time.
     pub(super) fn worst(&self, replica: usize, from: Instant, to: Instant) -> Option<Lag> {
         let points = &self.replicas[replica];
-        let mut next_point = points.partition_point(|point| point.at <= from);
-        let mut next_tip = self.tips_at(from);
-        let mut applied = next_point
-            .checked_sub(1)
-            .and_then(|index| points.get(index)?.applied);
-        let mut worst: Option<Lag> = None;
-        loop {
-            let point = points.get(next_point).filter(|point| point.at <= to);
-            let grown = self.tips.get(next_tip).filter(|tip| tip.at <= to);
-            let until = [point.map(|point| point.at), grown.map(|tip| tip.at)]
-                .into_iter()
-                .flatten()
-                .min()
-                .unwrap_or(to);
-            // All of it grows while the replica stands still and the log does not lose its end, so it is at its worst right before.
-            let goes_on = grown.is_some_and(|tip| tip.at == until && next_tip > tip.grows_from)
-                && point.is_none_or(|point| point.at > until);
-            if let Some(applied) = applied.filter(|_| !goes_on) {
-                let lag = self.lag(applied, next_tip, until);
-                let worst = worst.get_or_insert(lag);
-                worst.entries = worst.entries.max(lag.entries);
-                worst.bytes = worst.bytes.max(lag.bytes);
-                worst.time = worst.time.max(lag.time);
-            }
-            match (point, grown) {
-                (Some(point), _) if point.at == until => {
-                    applied = point.applied;
-                    next_point += 1;
-                }
-                (_, Some(_)) => next_tip += 1,
-                _ => return worst,
-            }
-        }
+        let lag_after = |count, tips, at| Some(self.lag(points.applied_after(count)?, tips, at));
+        // Lag grows until the replica moves or the log loses its end, so it peaks just before one of these, or at `to`.
+        let end = points.count_at(to);
+        let worst = Lag::worse(
+            points.peak(points.count_at(from)..end),
+            lag_after(end, self.tips_at(to), to),
+        );
+        let first = self.truncations.partition_point(|(at, _)| *at <= from);
+        self.truncations[first..]
+            .iter()
+            .take_while(|(at, _)| *at <= to)
+            .map(|&(at, tips)| lag_after(points.count_at(at), tips, at))
+            .fold(worst, Lag::worse)
     }
 }
 
@@ -377,6 +380,44 @@ mod tests {
             [bytes(0), bytes(1), bytes(2)],
             [Some(300), Some(0), Some(400)]
         );
+    }
+
+    /// Several blocks of points, with crashes of the follower and of a leader that loses the end of its log.
+    #[test]
+    fn the_worst_of_any_range_is_the_worst_of_its_instants() {
+        let mut log = LagLog::new(2);
+        let (mut written, mut applied) = (0, 0);
+        for millis in 1..1_500 {
+            match millis * millis % 1_009 % 23 {
+                0 => {
+                    log.observe(0, ms(millis), None, 0);
+                    written = log.keeps[0].written.max(applied);
+                }
+                1 => log.observe(1, ms(millis), None, 0),
+                2..12 => {
+                    written += 1;
+                    log.observe(0, ms(millis), at(written, applied), 100 * written);
+                }
+                _ => {
+                    applied = written.min(applied + 1);
+                    log.observe(1, ms(millis), at(applied, applied), 100 * applied);
+                }
+            }
+        }
+        assert!(log.truncations.len() > 10 && log.replicas[1].count_at(ms(1_500)) > 400);
+        let at_end_of = |millis| {
+            let mut lag = log.at(1, ms(millis))?;
+            lag.time += Span::from_millis(lag.entries.min(1));
+            Some(lag)
+        };
+        for from in (0..1_500).step_by(37) {
+            for to in [0, 1, 9, 400, 1_200].map(|length| from + length) {
+                let expected = (from..to)
+                    .map(at_end_of)
+                    .fold(log.at(1, ms(to)), Lag::worse);
+                assert_eq!(log.worst(1, ms(from), ms(to)), expected, "{from} to {to}");
+            }
+        }
     }
 
     #[test]

@@ -4,11 +4,12 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use seedbed_protocols::inspect::{LogStatus, ParkedWrite, Role, Stretch};
-use seedbed_sim::{Instant, NodeId};
+use seedbed_sim::{Disk, Instant, NodeId, NodeState};
 
 use super::core::Core;
 use super::plan::Plan;
 use super::protocol::Hosted;
+use super::view_cache::{DiskVersion, ViewCache};
 use crate::failovers::{self, Failover, Parked, Reign};
 use crate::view::{
     BarsView, FactView, MarkView, PartKind, PartView, PlacesView, ReignView, RowView, SectionView,
@@ -77,11 +78,17 @@ fn reign(plan: &Plan, reign: &Reign, all: &[Reign]) -> ReignView {
 /// The logs of all replicas beside each other, of those that are down as their disks have it: an entry a box, with its epoch.
 /// Two entries of one place and one epoch are the same entry, since an epoch has one leader and a leader writes a place once. So
 /// epochs are all that there is to compare. Each partition has logs of its own. `None` where no replica has a log to look at.
-pub(super) fn section<P: Hosted>(plan: &Plan, core: &Core<P>) -> Option<SectionView> {
+pub(super) fn section<P: Hosted>(
+    plan: &Plan,
+    core: &Core<P>,
+    cache: &mut ViewCache,
+) -> Option<SectionView> {
     let mut parts_after = None;
     let mut all: Vec<ReplicaLog> = Vec::new();
     for (group, reigns) in plan.groups.iter().zip(&core.reigns) {
-        let logs = group.iter().filter_map(|id| replica_log(plan, core, *id));
+        let logs = group
+            .iter()
+            .filter_map(|id| replica_log(plan, core, *id, cache));
         let mut logs: Vec<ReplicaLog> = logs.collect();
         let leader = reigns.all().iter().filter(|it| it.to.is_none());
         let leader = leader.max_by_key(|it| it.epoch).map(|it| &*it.leader);
@@ -108,8 +115,28 @@ struct ReplicaLog {
     astray: Vec<Stretch>,
 }
 
-fn replica_log<P: Hosted>(plan: &Plan, core: &Core<P>, id: NodeId) -> Option<ReplicaLog> {
-    let status = log_of(core, id)?;
+fn replica_log<P: Hosted>(
+    plan: &Plan,
+    core: &Core<P>,
+    id: NodeId,
+    cache: &mut ViewCache,
+) -> Option<ReplicaLog> {
+    let status = if core.world.node_state(id) == NodeState::Down {
+        let begun = core
+            .lifecycle
+            .faults
+            .iter()
+            .filter(|entry| entry.id.is_some());
+        let version = DiskVersion {
+            node: id,
+            incarnation: core.world.incarnation(id).0,
+            written_bytes: core.world.disk(id).counters().written_bytes,
+            fault_changes: begun.map(|entry| if entry.active { 1 } else { 2 }).sum(),
+        };
+        cache.disk_log(version, &|| log_of(core, id))?
+    } else {
+        log_of(core, id)?
+    };
     let standing = match core.world.process(id).map(|process| process.status().role) {
         None => "down",
         Some(Role::Leader) => "leads",

@@ -23,6 +23,7 @@ mod incidents;
 mod insides;
 mod judgement;
 mod lag;
+mod lag_points;
 mod lags;
 mod lifecycle;
 mod logs;
@@ -37,6 +38,7 @@ mod run;
 mod sections;
 mod storage;
 mod vacancies;
+mod view_cache;
 mod views;
 mod warnings;
 

@@ -10,6 +10,7 @@ use super::plan::Plan;
 use super::protocol::Hosted;
 use super::sections::sections;
 use super::storage::replicas_seen;
+use super::view_cache::ViewCache;
 use super::warnings::of_scenario;
 use crate::bounds::BoundFact;
 use crate::checkers::Verdict;
@@ -139,7 +140,9 @@ pub(super) fn report<P: Hosted>(plan: &Plan, core: &Core<P>, telling: Telling) -
     report.warnings.extend_from_slice(&core.changes.warnings);
     report.apart = core.apart.measured(core.world.now()).map(ApartReport::new);
     match telling {
-        Telling::Explained => report.with_sections(&sections(plan, core)),
+        Telling::Explained => {
+            report.with_sections(&sections(plan, core, &mut ViewCache::default()))
+        }
         Telling::AsFound => report,
     }
 }

@@ -1,5 +1,6 @@
 //! A session of one protocol: a core, the checkpoints to go back to, and what a person did on the way.
 
+use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
@@ -16,6 +17,7 @@ use super::plan::Plan;
 use super::protocol::Hosted;
 use super::reports::{Telling, report};
 use super::storage::look;
+use super::view_cache::ViewCache;
 use super::{Asked, Injection, Session, event_text, events, judgement, views};
 use crate::bounds::{self, RunSeen};
 use crate::history::{History, Operation, OperationId};
@@ -26,6 +28,9 @@ use crate::view::{
     AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, IncidentView, LogLine,
     OperationView, View, Window,
 };
+
+/// A seek of at most so many steps back is likely to be repeated.
+const STEP_BACK_MAX: u64 = 256;
 
 /// What a person did, as which step and when.
 #[derive(Clone, Debug)]
@@ -40,18 +45,21 @@ struct Journal {
 /// One run of one protocol.
 pub(super) struct Run<P: Hosted> {
     plan: Arc<Plan>,
-    core: Core<P>,
+    /// Shared with forks until one of them moves.
+    core: Arc<Core<P>>,
     checkpoints: Checkpoints<Core<P>>,
     journal: Vec<Journal>,
+    view_cache: RefCell<ViewCache>,
 }
 
 impl<P: Hosted> Clone for Run<P> {
     fn clone(&self) -> Self {
         Self {
             plan: Arc::clone(&self.plan),
-            core: self.core.clone(),
+            core: Arc::clone(&self.core),
             checkpoints: self.checkpoints.clone(),
             journal: self.journal.clone(),
+            view_cache: RefCell::default(),
         }
     }
 }
@@ -67,8 +75,9 @@ impl<P: Hosted> Run<P> {
         Self {
             plan: Arc::new(plan),
             checkpoints,
-            core,
+            core: Arc::new(core),
             journal: Vec::new(),
+            view_cache: RefCell::default(),
         }
     }
 
@@ -86,14 +95,17 @@ impl<P: Hosted> Run<P> {
                 return false;
             }
             if entry.waited {
-                self.core.wait_until(&plan, entry.at);
+                Arc::make_mut(&mut self.core).wait_until(&plan, entry.at);
             }
-            self.core
+            Arc::make_mut(&mut self.core)
                 .inject(&plan, &entry.injection)
                 .expect("it worked the first time");
             return true;
         }
-        let core = &mut self.core;
+        if self.core.is_over() {
+            return false;
+        }
+        let core = Arc::make_mut(&mut self.core);
         let stepped = catch_unwind(AssertUnwindSafe(|| core.step_hearing(&plan, until, heard)));
         let stepped = stepped.unwrap_or_else(|panic| {
             core.step = next;
@@ -101,7 +113,8 @@ impl<P: Hosted> Run<P> {
             true
         });
         if stepped {
-            self.checkpoints.pass(self.core.step, || self.core.clone());
+            self.checkpoints
+                .pass(self.core.step, || Core::clone(&self.core));
         }
         stepped
     }
@@ -110,7 +123,7 @@ impl<P: Hosted> Run<P> {
     fn jump(&mut self, goes_back: bool, is_before: impl Fn(&Core<P>) -> bool) {
         let (_, checkpoint) = self.checkpoints.last(|_, core| is_before(core));
         if goes_back || checkpoint.step > self.core.step {
-            self.core = Core::clone(checkpoint);
+            self.core = Arc::new(Core::clone(checkpoint));
         }
     }
 }
@@ -160,7 +173,7 @@ impl<P: Hosted> Session for Run<P> {
     fn run_until(&mut self, until: Instant) {
         while self.advance(until) {}
         let plan = Arc::clone(&self.plan);
-        self.core.wait_until(&plan, until);
+        Arc::make_mut(&mut self.core).wait_until(&plan, until);
     }
 
     fn run_to_end(&mut self) {
@@ -180,8 +193,14 @@ impl<P: Hosted> Session for Run<P> {
     fn seek(&mut self, step: u64) {
         // Time that has passed since the step is taken back too.
         let goes_back = step < self.core.step || (step == self.core.step && self.core.waited);
+        let is_step_back = goes_back && self.core.step - step <= STEP_BACK_MAX;
         self.jump(goes_back, |core| core.step <= step);
-        while self.core.step < step && self.advance(Instant::NEVER) {}
+        while self.core.step < step && self.advance(Instant::NEVER) {
+            if is_step_back {
+                self.checkpoints
+                    .approach(self.core.step, step, || Core::clone(&self.core));
+            }
+        }
     }
 
     fn seek_time(&mut self, at: Instant) {
@@ -228,10 +247,11 @@ impl<P: Hosted> Session for Run<P> {
             return Err("the run is over; go back first".to_owned());
         }
         let (step, at, waited) = (self.core.step + 1, self.now(), self.core.waited);
-        let id = self.core.inject(&self.plan, &injection)?;
+        let id = Arc::make_mut(&mut self.core).inject(&self.plan, &injection)?;
         // What was done later belongs to a future that will not be.
         self.journal.retain(|entry| entry.step < step);
         self.checkpoints.forget_from(step);
+        self.view_cache.take();
         self.journal.push(Journal {
             step,
             at,
@@ -246,7 +266,12 @@ impl<P: Hosted> Session for Run<P> {
     }
 
     fn view(&self, window: Window) -> View {
-        views::view(&self.plan, &self.core, window)
+        views::view(
+            &self.plan,
+            &self.core,
+            window,
+            &mut self.view_cache.borrow_mut(),
+        )
     }
 
     fn diagram(&self, query: &DiagramQuery) -> DiagramView {

@@ -16,13 +16,17 @@ use super::core::Core;
 use super::logs;
 use super::plan::Plan;
 use super::protocol::Hosted;
-use crate::checkers::Setting;
+use super::view_cache::ViewCache;
 use crate::history::History;
-use crate::measures::{Behind, each_read};
+use crate::measures::{Behind, StaleReads};
 use crate::view::{BarsView, FactView, PartKind, PartView, PlacesView, RowView, SectionView};
 
 /// What only the protocol of this run has to look at.
-pub(super) fn sections<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<SectionView> {
+pub(super) fn sections<P: Hosted>(
+    plan: &Plan,
+    core: &Core<P>,
+    cache: &mut ViewCache,
+) -> Vec<SectionView> {
     let name = |id: NodeId| plan.names[id.index()].clone();
     let node = |id: NodeId| NodeTold {
         name: name(id),
@@ -30,29 +34,30 @@ pub(super) fn sections<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<SectionVie
         sections: core.world.process(id).map(|it| it.sections(&name)),
     };
     let nodes: Vec<NodeTold> = plan.scenario.node_ids().map(node).collect();
-    let logs = logs::section(plan, core).into_iter();
+    let logs = logs::section(plan, core, cache).into_iter();
     let mut sections: Vec<SectionView> = logs.chain(beside_each_other(&nodes)).collect();
-    let family = plan.scenario.cluster.protocol.family();
-    if family.placement(&plan.scenario).is_some() {
+    if shows_stale_reads(plan) {
         // Beside how quorums went: what they returned.
         let place = sections.len().min(1);
-        sections.splice(place..place, stale_reads(&core.lifecycle.history));
+        sections.splice(
+            place..place,
+            stale_reads(&core.lifecycle.history, core.stale_reads.as_ref()),
+        );
     }
     sections
 }
 
-/// How many stale reads are told, the latest.
-const STALE_READS_MAX: usize = 4;
+/// Whether the run's protocol has a section of stale reads.
+pub(super) fn shows_stale_reads(plan: &Plan) -> bool {
+    let family = plan.scenario.cluster.protocol.family();
+    family.placement(&plan.scenario).is_some()
+}
 
 /// The latest reads that did not return the latest write, each with how far it was behind; `None`: there are none.
-fn stale_reads(history: &History) -> Option<SectionView> {
-    let mut stale = Vec::new();
-    each_read(history, &Setting::default(), |behind| {
-        if behind.versions > 0 {
-            stale.push(behind);
-        }
-    });
-    stale.sort_by_key(|it| std::cmp::Reverse(it.read));
+fn stale_reads(history: &History, known: Option<&StaleReads>) -> Option<SectionView> {
+    let mut reads = known.cloned().unwrap_or_default();
+    reads.observe(history);
+    let stale = reads.latest();
     let fact = |it: &Behind| {
         let read = history.operation(it.read);
         let versions = match it.versions {
@@ -71,7 +76,7 @@ fn stale_reads(history: &History) -> Option<SectionView> {
     };
     (!stale.is_empty()).then(|| SectionView {
         title: "Stale reads".to_owned(),
-        facts: stale.iter().take(STALE_READS_MAX).map(fact).collect(),
+        facts: stale.iter().map(fact).collect(),
         is_reported: true,
         ..SectionView::default()
     })

@@ -9,18 +9,24 @@ use super::judgement::{expectation_views, findings};
 use super::plan::Plan;
 use super::protocol::Hosted;
 use super::sections::sections;
+use super::view_cache::ViewCache;
 use super::{event_text, logs};
-use crate::history::{Completion, Function, Operation, Value};
+use crate::history::{Completion, Function, Operation, OperationId, Value};
 use crate::view::{
-    self, FaultView, LagSeries, LogLine, MessageView, NodeView, OperationState, OperationView,
-    View, Window,
+    self, FaultView, LogLine, MessageView, NodeView, OperationState, OperationView, View, Window,
 };
 
 /// How many messages on their way a view shows, the soonest.
 const IN_FLIGHT_MAX: usize = 256;
 
-pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>, window: Window) -> View {
+pub(super) fn view<P: Hosted>(
+    plan: &Plan,
+    core: &Core<P>,
+    window: Window,
+    cache: &mut ViewCache,
+) -> View {
     let world = &core.world;
+    let followers: Vec<NodeId> = followers(plan, core).collect();
     View {
         scenario: plan.name.clone(),
         title: plan.scenario.title.clone(),
@@ -38,7 +44,7 @@ pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>, window: Window) -> Vi
             .collect(),
         reigns: logs::reigns(plan, core),
         apart: core.apart.times(),
-        lag: lag_series(plan, core, window),
+        lag: cache.lag_series(&core.lag, &followers, &plan.names, window, world.now()),
         operations: operation_views(core, window),
         anomalies: findings(plan, core),
         faults: core
@@ -51,7 +57,7 @@ pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>, window: Window) -> Vi
         log: latest_log_lines(plan, core, window),
         storage: super::insides::views(plan, core, window),
         sections: match window.logs {
-            true => sections(plan, core),
+            true => sections(plan, core, cache),
             false => Vec::new(),
         },
         expectations: expectation_views(plan, core),
@@ -176,40 +182,11 @@ pub(super) fn followers<'a, P: Hosted>(
     })
 }
 
-fn lag_series<P: Hosted>(plan: &Plan, core: &Core<P>, window: Window) -> Vec<LagSeries> {
-    let columns = u64::from(window.columns.max(1));
-    let width = window.to.since(window.from).as_nanos();
-    let edge = |column: u64| {
-        let nanos = u128::from(width) * u128::from(column) / u128::from(columns);
-        window.from + Span::from_nanos(nanos as u64)
-    };
-    let now = core.world.now();
-    let series = |id: NodeId| {
-        let worst = |column| {
-            let (from, to) = (edge(column), edge(column + 1).min(now));
-            (from <= now)
-                .then(|| core.lag.worst(id.index(), from, to.max(from)))
-                .flatten()
-        };
-        let lags: Vec<_> = (0..columns).map(worst).collect();
-        LagSeries {
-            node: id,
-            name: plan.names[id.index()].clone(),
-            entries: lags.iter().map(|lag| lag.map(|lag| lag.entries)).collect(),
-            bytes: lags.iter().map(|lag| lag.map(|lag| lag.bytes)).collect(),
-            time: lags.iter().map(|lag| lag.map(|lag| lag.time)).collect(),
-        }
-    };
-    followers(plan, core).map(series).collect()
-}
-
 fn operation_views<P: Hosted>(core: &Core<P>, window: Window) -> Vec<OperationView> {
-    let within = core
-        .lifecycle
-        .history
-        .operations()
+    let history = &core.lifecycle.history;
+    let within = (0..history.count_invoked_by(window.to))
         .rev()
-        .skip_while(|operation| operation.invoked_at > window.to);
+        .map(|index| history.operation(OperationId(index as u32)));
     let mut views: Vec<OperationView> = within
         .take_while(|operation| operation.invoked_at >= window.from)
         .take(usize::from(window.rows))
@@ -272,7 +249,7 @@ fn fault_view(plan: &Plan, entry: &FaultEntry) -> FaultView {
 }
 
 fn message_views<P: Hosted>(core: &Core<P>) -> Vec<MessageView> {
-    let soonest = core.world.in_flight().into_iter().take(IN_FLIGHT_MAX);
+    let soonest = core.world.soonest_in_flight(IN_FLIGHT_MAX).into_iter();
     let message = |message: seedbed_sim::MessageInFlight<'_, P>| MessageView {
         from: message.from,
         to: message.to,

@@ -546,6 +546,11 @@ impl<P: Process> World<P> {
 
     /// The messages on their way and those that cuts hold, soonest first.
     pub fn in_flight(&self) -> Vec<MessageInFlight<'_, P>> {
+        self.soonest_in_flight(usize::MAX)
+    }
+
+    /// The first `limit` messages of [`in_flight`](Self::in_flight), without sorting the others.
+    pub fn soonest_in_flight(&self, limit: usize) -> Vec<MessageInFlight<'_, P>> {
         let travelling = self.queue.iter().filter_map(|(at, pending)| match pending {
             Pending::Message(envelope) => Some((at, envelope)),
             _ => None,
@@ -562,7 +567,14 @@ impl<P: Process> World<P> {
                 sent_by: envelope.cause,
             })
             .collect();
-        messages.sort_by_key(|message| (message.arrives_at, message.sent_by));
+        let key = |message: &MessageInFlight<'_, P>| (message.arrives_at, message.sent_by);
+        if messages.len() > limit {
+            let mut keys: Vec<_> = messages.iter().map(key).collect();
+            let cutoff = *keys.select_nth_unstable(limit).1;
+            messages.retain(|message| key(message) <= cutoff);
+        }
+        messages.sort_by_key(key);
+        messages.truncate(limit);
         messages
     }
 

@@ -160,6 +160,17 @@ impl Ladder {
             .collect()
     }
 
+    /// Whether one guarantee holds so far, without copying its witness. `None` if it is not on the ladder or can't be judged.
+    pub fn holds(&self, history: &History, check: &str, terms: Terms) -> Option<bool> {
+        let rung = self
+            .rungs
+            .iter()
+            .find(|rung| rung.checker.name() == check && rung.terms == terms)?;
+        rung.first_violation(history)
+            .ok()
+            .map(|first| first.is_none())
+    }
+
     /// What those say that every run has.
     pub fn standing_verdicts(&self, history: &History) -> Vec<Verdict> {
         let standing = self.rungs.iter().filter(|rung| rung.is_standing);
@@ -211,24 +222,25 @@ impl Rung {
     }
 
     fn judgement(&self, history: &History) -> Judgement {
-        if let Some(reason) = super::beyond_keys(history) {
-            return Judgement::NotJudged(reason);
-        }
-        let unclear = self.checker.unclear(history);
-        if let Some(Unclear::Altogether(reason)) = unclear {
-            return Judgement::NotJudged(reason);
-        }
-        if let Some(first) = &self.first {
-            return Judgement::Violated {
-                first: first.clone(),
+        match self.first_violation(history) {
+            Ok(None) => Judgement::Holds,
+            Ok(Some(first)) => Judgement::Violated {
+                first: Box::new(first.clone()),
                 count: self.count,
-            };
+            },
+            Err(reason) => Judgement::NotJudged(reason),
         }
-        match unclear {
-            Some(Unclear::WhetherItHolds(reason) | Unclear::Altogether(reason)) => {
-                Judgement::NotJudged(reason)
-            }
-            None => Judgement::Holds,
+    }
+
+    /// The first violation if there is one, or why the history can't be judged.
+    fn first_violation(&self, history: &History) -> Result<Option<&Witness>, String> {
+        if let Some(reason) = super::beyond_keys(history) {
+            return Err(reason);
+        }
+        match (self.checker.unclear(history), self.first.as_deref()) {
+            (Some(Unclear::Altogether(reason)), _)
+            | (Some(Unclear::WhetherItHolds(reason)), None) => Err(reason),
+            (_, first) => Ok(first),
         }
     }
 }

@@ -328,6 +328,12 @@ impl History {
             .is_some_and(|place| place < self.invoked(later))
     }
 
+    /// How many operations were invoked at or before `at`, in a history whose times do not go backwards.
+    pub fn count_invoked_by(&self, at: Instant) -> usize {
+        self.operations
+            .partition_point(|operation| operation.invoked_at <= at)
+    }
+
     /// The key of an operation.
     pub fn key_id(&self, id: OperationId) -> KeyId {
         self.standing(id).key

@@ -61,6 +61,16 @@ impl<T: Clone> Pages<T> {
         value
     }
 
+    /// The index of the first item for which `is_before` is false; the items must be ordered by it.
+    pub(crate) fn partition_point(&self, is_before: impl Fn(&T) -> bool) -> usize {
+        let index = self
+            .pages
+            .partition_point(|page| page.last().is_some_and(&is_before));
+        self.pages.get(index).map_or(self.len, |page| {
+            index * PAGE_LEN + page.partition_point(is_before)
+        })
+    }
+
     pub(crate) fn iter(&self) -> impl DoubleEndedIterator<Item = &T> + Clone {
         self.pages.iter().flat_map(|page| page.iter())
     }

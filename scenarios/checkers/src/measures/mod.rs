@@ -20,12 +20,14 @@
 mod availability;
 mod divergence;
 mod loss;
+mod stale_reads;
 mod staleness;
 mod typing;
 
 pub use availability::{Availability, Outage, availability, outages};
 pub use divergence::{Divergence, divergence};
 pub use loss::{Loss, loss};
+pub use stale_reads::StaleReads;
 pub(crate) use staleness::instant_of;
 pub use staleness::{Behind, Staleness, StalenessSpread, each_read, staleness};
 pub use typing::{Typing, typing};
