@@ -4,7 +4,7 @@ use crate::bounds::{self, Bound, Subject};
 use crate::history::{Completion, Operation};
 use crate::report::text::{paragraph, shorten};
 use crate::report::{FaultReport, VerdictReport};
-use crate::session::Session;
+use crate::session::{NodeLabels, Session};
 
 /// A run with more operations than this is summarised instead of listed.
 const LISTED_MAX: usize = 16;
@@ -94,6 +94,7 @@ impl Story {
     pub(super) fn around(session: &dyn Session, focus: Option<&Operation>, label: &str) -> Self {
         let report = session.outcome();
         let operations = session.operations();
+        let labels = session.labels();
         let is_short = operations.len() <= LISTED_MAX;
         let mut events = Vec::new();
         for fault in report.faults.iter().take(LISTED_MAX) {
@@ -108,9 +109,9 @@ impl Story {
         for operation in &operations {
             let at_ms = operation.intended_at.as_millis_f64();
             if focus.is_some_and(|it| it.id == operation.id) {
-                events.push((at_ms, format!("{} ({label})", describe(operation))));
+                events.push((at_ms, format!("{} ({label})", describe(operation, &labels))));
             } else if is_short {
-                events.push((at_ms, describe(operation)));
+                events.push((at_ms, describe(operation, &labels)));
             }
         }
         events.sort_by(|a, b| a.0.total_cmp(&b.0));
@@ -152,8 +153,9 @@ fn describe_fault(fault: &FaultReport) -> String {
     }
 }
 
-fn describe(operation: &Operation) -> String {
-    let quote = |value: &crate::history::Value| format!("\"{}\"", shorten(&value.to_string(), 60));
+fn describe(operation: &Operation, labels: &NodeLabels) -> String {
+    let quote =
+        |value: &crate::history::Value| format!("\"{}\"", shorten(&operation.show(value), 60));
     let argument = operation
         .function
         .argument()
@@ -178,9 +180,8 @@ fn describe(operation: &Operation) -> String {
         Completion::Fail(why) => format!("fails ({why})"),
         Completion::Info(why) => format!("ends with an unknown outcome ({why})"),
     };
-    let replica = completed
-        .replica
-        .as_ref()
+    let replica = labels
+        .answered_by(operation)
         .map(|name| format!(", answered by {name}"))
         .unwrap_or_default();
     format!(

@@ -266,7 +266,7 @@ impl Drawing<'_> {
     fn downs(&mut self) {
         for down in &self.scene.down {
             let area = self.places.stretch(down.lane, (down.from, down.to), 11.0);
-            let name = &self.scene.lanes[down.lane].name;
+            let name = self.scene.label(down.lane, down.from);
             let words = format!("{name} is down, {} to {}", down.from, down.to);
             self.canvas.group(&words, |canvas| {
                 canvas.area("paper", area, 0.0);
@@ -360,7 +360,7 @@ impl Drawing<'_> {
                 format!("{} lost: {}", message.about, reason.name())
             }
             End::Arrived { .. } if ends_later && is_told => {
-                let receiver = &self.scene.lanes[message.to].name;
+                let receiver = self.scene.label(message.to, message.end_at);
                 format!(
                     "{} → {receiver}, arrives at {}",
                     message.about, message.end_at
@@ -402,7 +402,7 @@ impl Drawing<'_> {
     }
 
     fn message_in_words(&self, message: &Message) -> String {
-        let name = |lane: usize| self.scene.lanes[lane].name.as_str();
+        let name = |lane: usize| self.scene.label(lane, message.left_at);
         let (about, from, to) = (message.about, name(message.from), name(message.to));
         let left = format!("{about}, {from} to {to}, left at {}", message.left_at);
         match message.end {
@@ -427,7 +427,9 @@ impl Drawing<'_> {
             };
             let words = format!(
                 "{}: {} at {}",
-                self.scene.lanes[note.lane].name, note.text, note.at
+                self.scene.label(note.lane, note.at),
+                note.text,
+                note.at
             );
             let points = [
                 corner(0.0, -5.0),

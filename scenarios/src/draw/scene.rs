@@ -7,7 +7,7 @@ use seedbed_sim::{DropReason, EventId, Fault, Group, Instant, NodeId};
 
 use super::causes::Causes;
 use crate::history::{Completion, Operation};
-use crate::session::Session;
+use crate::session::{NodeLabels, Session};
 use crate::trace::What;
 use crate::view::{AnomalyView, NodeView, View, Window};
 
@@ -20,6 +20,7 @@ pub(super) struct Scene {
     pub(super) from: Instant,
     pub(super) to: Instant,
     pub(super) lanes: Vec<Lane>,
+    pub(super) labels: NodeLabels,
     /// Nodes that nothing happens at in the window, and that got no lane for want of room.
     pub(super) lanes_left_out: usize,
     pub(super) messages: Vec<Message>,
@@ -170,6 +171,7 @@ impl Scene {
             from,
             to,
             lanes: Vec::new(),
+            labels: session.labels(),
             lanes_left_out: 0,
             messages: Vec::new(),
             work: Vec::new(),
@@ -194,6 +196,11 @@ impl Scene {
         scene.add_faults(&view, &lane_of);
         scene.add_reigns(&view, &lane_of);
         scene
+    }
+
+    /// What to call a lane's node in a sentence about the moment `at`.
+    pub(super) fn label(&self, lane: usize, at: Instant) -> &str {
+        self.labels.label(self.lanes[lane].node, at)
     }
 
     /// Whether something from one instant to another can be seen.
@@ -256,7 +263,7 @@ impl Scene {
         // A message that is duplicated ends more than once.
         let mut ended: BTreeSet<EventId> = BTreeSet::new();
         let mut down: BTreeMap<NodeId, Instant> = BTreeMap::new();
-        for (event, words) in session.events().zip(session.trace()) {
+        for event in session.events() {
             if event.at > self.to && sends.len() == ended.len() && down.is_empty() {
                 break;
             }
@@ -296,8 +303,10 @@ impl Scene {
                     }
                 }
                 What::Note if self.shows(event.at, event.at) => {
-                    if let Some(&lane) = lane_of.get(&event.node) {
-                        let name = format!("{}: ", self.lanes[lane].name);
+                    if let Some(&lane) = lane_of.get(&event.node)
+                        && let Some(words) = session.event_line(event.event)
+                    {
+                        let name = format!("{}: ", self.label(lane, event.at));
                         let text = words.text.strip_prefix(&name).unwrap_or(&words.text);
                         let (at, text) = (event.at, text.to_owned());
                         self.notes.push(Note { lane, at, text });
@@ -383,7 +392,7 @@ impl Scene {
                 lane,
                 from: operation.invoked_at,
                 to,
-                label: told(operation),
+                label: told(operation, &self.labels),
                 state: operation.completion().map_or("open", Completion::name),
                 witness: place.map(|place| place + 1),
             });
@@ -435,28 +444,25 @@ fn lanes_of(fault: &Fault, lane_of: &BTreeMap<NodeId, usize>) -> Vec<usize> {
 }
 
 /// An operation in a few words.
-fn told(operation: &Operation) -> String {
+fn told(operation: &Operation, labels: &NodeLabels) -> String {
     let key = short(&operation.key);
     let function = &operation.function;
     let asked = match function.argument() {
         Some(argument) => format!(
             "{} {key} = {}",
             function.name(),
-            quote(&argument.to_string())
+            quote(&operation.show(&argument))
         ),
         None => format!("{} {key}", function.name()),
     };
-    let replica = operation
-        .completed
-        .as_ref()
-        .and_then(|c| c.replica.as_deref());
+    let replica = labels.answered_by(operation);
     let at = replica.map_or_else(String::new, |replica| format!(" at {replica}"));
     match (operation.completion(), &operation.function) {
         (None, _) => asked,
         (Some(Completion::Ok(value)), function) if !function.is_update() => {
             let value = value
                 .as_ref()
-                .map_or("nothing".to_owned(), |value| quote(&value.to_string()));
+                .map_or("nothing".to_owned(), |value| quote(&operation.show(value)));
             format!("{asked}{at} → {value}")
         }
         (Some(Completion::Ok(_)), _) => format!("{asked} → ok"),
@@ -470,15 +476,14 @@ fn quote(value: &str) -> String {
     format!("\"{}\"", short(value))
 }
 
-/// A key or value, cut where it is long. Dots at the cut say nothing: generated values are filled up with them.
+/// A key or value, cut where it is long.
 fn short(text: &str) -> String {
     const CHARS_MAX: usize = 18;
     let plain: String = text.chars().flat_map(char::escape_debug).collect();
     let kept: String = plain.chars().take(CHARS_MAX).collect();
-    let trimmed = kept.trim_end_matches('.');
-    if trimmed.len() < plain.trim_end_matches('.').len() {
-        format!("{trimmed}…")
+    if kept.len() < plain.len() {
+        kept + "…"
     } else {
-        trimmed.to_owned()
+        kept
     }
 }

@@ -54,7 +54,7 @@ fn versions(history: &History, key: &str) -> Versions {
         let ending = operation.completed.as_ref().map(|it| &it.completion);
         match (event, &operation.function) {
             (HistoryEvent::Invoke(_), Function::Write(value)) => {
-                let version = graph.add(value.to_string(), seen);
+                let version = graph.add(operation.show(value), seen);
                 by_value.insert(value.clone(), version);
                 all.push(version);
             }

@@ -3,6 +3,7 @@
 use std::fmt::Write as _;
 
 use hdrhistogram::Histogram;
+use seedbed_protocols::inspect::Role;
 use seedbed_sim::{Instant, Span};
 use serde::Serialize;
 
@@ -11,7 +12,8 @@ use super::page::{Column, Page, Row};
 use super::text::{micros_in_millis, nanos, pad, plural};
 use super::{CommitFacts, Report, WriteWait};
 use crate::failovers::{Failover, Recoverable, Vacancy};
-use crate::history::Value;
+use crate::history::{Value, without_padding};
+use crate::session::labels::{label_in_role, label_when_deposed};
 
 /// How many parked updates the report for people names, of each failover.
 const PARKED_SHOWN: usize = 5;
@@ -246,7 +248,11 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
         } = failover;
         let head = match leader == before {
             true => format!("{leader} leads again"),
-            false => format!("{leader} leads after {before}"),
+            false => format!(
+                "{} takes over from {}",
+                label_in_role(leader, Role::Leader),
+                label_when_deposed(before)
+            ),
         };
         out.paragraph("", &format!("Epoch {epoch}: {head}"));
         out.paragraph("  outage       ", &outage(failover));
@@ -259,7 +265,7 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
             out.paragraph("  two leaders  ", &words);
         }
         if let Some(mode) = &failover.mode {
-            let words = format!("{leader} {mode}");
+            let words = format!("{} {mode}", label_in_role(leader, Role::Leader));
             out.paragraph("  from then on ", &words);
         }
     }
@@ -319,12 +325,21 @@ fn parked(failover: &FailoverReport) -> String {
         match update.replica == at {
             true => words.push_str(", "),
             false => {
-                let _ = write!(words, ", at {}: ", update.replica);
+                let _ = write!(
+                    words,
+                    ", at {}: ",
+                    label_in_role(&update.replica, Role::Follower)
+                );
             }
         }
         at = &update.replica;
         let _ = match &update.value {
-            Some(value) => write!(words, "{} = {value}", update.key),
+            Some(value) => write!(
+                words,
+                "{} = {}",
+                update.key,
+                without_padding(&value.to_string())
+            ),
             None => write!(words, "{} deleted", update.key),
         };
     }

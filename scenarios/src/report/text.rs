@@ -1,10 +1,15 @@
 //! The detailed report, its parts, and the text helpers that other reports share.
 
+use std::collections::BTreeSet;
+
+use seedbed_protocols::inspect::Role;
 use seedbed_sim::{Instant, Span};
 
 use super::page::{Column, Page, Row};
 use super::{Latency, Report, StorageReport, VerdictReport, leaders, sections};
+use crate::history::without_padding;
 use crate::measures::grouped;
+use crate::session::labels::label_in_role;
 
 /// The width of a report for which no width is given.
 pub(crate) const COLUMNS: usize = 100;
@@ -215,8 +220,13 @@ pub(super) fn lag(out: &mut Page, report: &Report) {
             1 => "1 entry".to_owned(),
             n => format!("{} entries", grouped(n)),
         };
+        let name = shorten(&lag.node, 32);
         Row {
-            name: shorten(&lag.node, 32),
+            name: if report.failovers.is_empty() {
+                name
+            } else {
+                label_in_role(&name, Role::Follower)
+            },
             cells: vec![entries, plural(lag.bytes_max, "byte"), millis(lag.ms_max)],
         }
     });
@@ -296,10 +306,23 @@ pub(super) fn divergence(out: &mut Page, report: &Report) {
     let column = nodes.map(|it| width(&it.node).min(24)).max().unwrap_or(0);
     for differing in &divergence.first {
         out.paragraph("", &shorten(&differing.key, COLUMNS));
+        let values: BTreeSet<&str> = differing
+            .held
+            .iter()
+            .filter_map(|it| it.value.as_deref())
+            .collect();
+        let abbreviate = |value: &str| shorten(&without_padding(value), 2 * COLUMNS);
+        let abbreviations: BTreeSet<String> = values.iter().map(|it| abbreviate(it)).collect();
         for held in &differing.held {
             let node = pad(&shorten(&held.node, 24), column);
             let value = held.value.as_deref().unwrap_or("–");
-            out.paragraph(&format!("  {node}  "), &shorten(value, 2 * COLUMNS));
+            // Different values must not look equal.
+            let shown = if abbreviations.len() == values.len() {
+                abbreviate(value)
+            } else {
+                value.to_owned()
+            };
+            out.paragraph(&format!("  {node}  "), &shown);
         }
     }
     let told = divergence.first.len() as u64;

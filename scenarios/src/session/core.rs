@@ -20,6 +20,7 @@ use super::driver::Planned;
 use super::engine_events::EngineEvents;
 use super::faults::{FaultEntry, follow_switches};
 use super::judgement::{final_findings, judge};
+use super::labels::NodeLabels;
 use super::lags::Lags;
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
 use super::operations::{Answer, Ask, Invoked};
@@ -152,6 +153,7 @@ pub(super) struct Core<P: Hosted> {
     /// How the scenario's bounds came out, of a run that is over.
     pub(super) bounds: Arc<Vec<BoundFact>>,
     pub(super) lag: Lags,
+    pub(super) labels: NodeLabels,
     /// Who led when, where the leader can change, by partition.
     pub(super) reigns: Vec<Reigns>,
     /// When an arbiter could appoint nobody.
@@ -165,6 +167,8 @@ pub(super) struct Core<P: Hosted> {
     pub(super) causal_index: CausalIndex,
     /// Notes in words, kept when the whole trace is.
     pub(super) notes: ChunkedVec<(EventId, Arc<str>)>,
+    /// The notes that read differently with [labels](NodeLabels) in place of names.
+    pub(super) labelled_notes: ChunkedVec<(EventId, Arc<str>)>,
     /// How long handlers took, by the event that called them, where they took any time; kept when the whole trace is.
     pub(super) took: ChunkedVec<(EventId, Span)>,
     /// When messages that had to wait arrived, by the event of their end; kept when the whole trace is.
@@ -207,6 +211,7 @@ impl<P: Hosted> Core<P> {
             typing: None,
             divergence: None,
             bounds: Arc::default(),
+            labels: NodeLabels::new(&plan.names, &plan.groups),
             lag: Lags::new(&plan.groups),
             reigns: vec![Reigns::new(plan.replica_count()); plan.groups.len()],
             vacancies: Vacancies::default(),
@@ -215,6 +220,7 @@ impl<P: Hosted> Core<P> {
             engine_events: EngineEvents::new(plan.replica_count()),
             causal_index: CausalIndex::default(),
             notes: ChunkedVec::default(),
+            labelled_notes: ChunkedVec::default(),
             took: ChunkedVec::default(),
             arrived: ChunkedVec::default(),
             waiting: BTreeMap::new(),
@@ -438,6 +444,10 @@ impl<P: Hosted> Core<P> {
         let progress = process.map(Inspect::progress).unwrap_or_default();
         self.lag
             .observe(index, at, positions, progress.appended_bytes);
+        if let Some(process) = process {
+            self.labels
+                .observe(node, at, progress.leads, &|| process.status().role);
+        }
         let positions = positions.unwrap_or_default();
         let acknowledged = progress.leads.map(|it| it.acknowledged);
         self.commit_waits
@@ -459,7 +469,9 @@ impl<P: Hosted> Core<P> {
 
     fn take_news(&mut self, news: News, now: Instant) {
         match news {
-            News::Fell(anomaly) => {
+            News::Fell(mut anomaly) => {
+                self.labels
+                    .apply(&mut anomaly.witness, &self.lifecycle.history);
                 Arc::make_mut(&mut self.in_witness).extend(&anomaly.witness.operations);
                 let view = anomaly_view(
                     anomaly.terms.label(anomaly.check),
@@ -482,7 +494,15 @@ impl<P: Hosted> Core<P> {
     fn keep(&mut self, plan: &Plan, details: Details<P::Note>) {
         self.causal_index.extend(self.world.trace(), &plan.scenario);
         for (event, note) in details.notes {
-            self.notes.push((event, P::tell(&note, &plan.names).into()));
+            let text = P::tell(&note, &plan.names);
+            let labelled = self
+                .labels
+                .all(self.world.now())
+                .map(|labels| P::tell(&note, &labels));
+            if let Some(labelled) = labelled.filter(|labelled| *labelled != text) {
+                self.labelled_notes.push((event, labelled.into()));
+            }
+            self.notes.push((event, text.into()));
         }
         for (event, took) in details.took {
             self.took.push((event, took));
@@ -508,7 +528,7 @@ impl<P: Hosted> Core<P> {
     /// What still keeps the cluster from being at rest, as half a sentence; `None`: nobody has anything left to do.
     fn why_unsettled(&self, plan: &Plan) -> Option<String> {
         let within = plan.scenario.settle;
-        let name = |id: NodeId| &plan.names[id.index()];
+        let name = |id: NodeId| self.labels.label(id, self.world.now());
         if let Some(active) = self.world.faults().first() {
             return Some(format!(
                 "a fault still holds after {within}: {}",

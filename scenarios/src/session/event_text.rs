@@ -3,7 +3,7 @@
 use seedbed_protocols::inspect::{Retained, SlotState};
 use seedbed_sim::{
     Barrier, Direction, DiskFault, DiskFaultKind, DropReason, Fault, InFlight, Instant, Kind,
-    LinkTarget, NodeId, Record, RecordKind, Span, Trace,
+    LinkTarget, NodeId, Record, RecordKind, Span,
 };
 
 use crate::view::bytes;
@@ -177,15 +177,10 @@ fn signed(nanos: i64) -> String {
     format!("{sign}{}", Span::from_nanos(nanos.unsigned_abs()))
 }
 
-/// An event of the trace in one line. Notes are told by their protocol, not here.
-pub(super) fn record(record: &Record, trace: &Trace, names: &[String]) -> String {
-    event(record, trace.kind_of(record), names)
-}
-
 /// An event in one line, whether a trace keeps it or not; `kind` is that of the datum it is about.
-pub(super) fn event(record: &Record, kind: Kind, names: &[String]) -> String {
-    let node = names[record.node.index()].as_str();
-    let peer = || names[record.peer.index()].as_str();
+pub(super) fn event<'a>(record: &Record, kind: Kind, name: &dyn Fn(NodeId) -> &'a str) -> String {
+    let node = name(record.node);
+    let peer = || name(record.peer);
     let kind = kind.0;
     match record.kind {
         RecordKind::Boot if record.detail == 0 => format!("{node} boots"),

@@ -37,6 +37,11 @@ pub(super) fn told<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Verdict> {
         };
         checkers::explain(&mut verdicts, &question);
     }
+    for verdict in &mut verdicts {
+        if let Judgement::Violated { first, .. } = &mut verdict.judgement {
+            core.labels.apply(first, &core.lifecycle.history);
+        }
+    }
     verdicts
 }
 

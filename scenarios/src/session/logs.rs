@@ -7,10 +7,12 @@ use seedbed_protocols::inspect::{LogStatus, ParkedWrite, Role, Stretch};
 use seedbed_sim::{Disk, Instant, NodeId, NodeState};
 
 use super::core::Core;
+use super::labels::label_in_role;
 use super::plan::Plan;
 use super::protocol::Hosted;
 use super::view_cache::{DiskVersion, ViewCache};
 use crate::failovers::{self, Failover, Parked, Reign};
+use crate::history::without_padding;
 use crate::view::{
     BarsView, FactView, MarkView, PartKind, PartView, PlacesView, ReignView, RowView, SectionView,
 };
@@ -109,7 +111,7 @@ struct ReplicaLog {
     /// `leads`, `follows` or `down`.
     standing: &'static str,
     status: LogStatus,
-    /// The latest leader, by its name; empty where nobody leads.
+    /// The latest leader, by its label; empty where nobody leads.
     leader: String,
     /// What the replica holds and that leader does not, and what will be cut off.
     astray: Vec<Stretch>,
@@ -161,9 +163,10 @@ fn compare_with_leader(logs: &mut [ReplicaLog], leader: Option<&str>) {
     let Some(leader) = logs.iter().find(leads).cloned() else {
         return;
     };
+    let label = label_in_role(&leader.name, Role::Leader);
     for log in logs {
         log.astray = astray(&log.status.holds, &leader.status.holds);
-        log.leader.clone_from(&leader.name);
+        log.leader.clone_from(&label);
     }
 }
 
@@ -281,7 +284,10 @@ fn parked_in_words(parked: &[ParkedWrite]) -> Option<String> {
     let write = |it: &ParkedWrite| {
         let key = String::from_utf8_lossy(&it.key);
         match &it.value {
-            Some(value) => format!("{key} = {}", String::from_utf8_lossy(value)),
+            Some(value) => format!(
+                "{key} = {}",
+                without_padding(&String::from_utf8_lossy(value))
+            ),
             None => format!("{key} deleted"),
         }
     };

@@ -22,6 +22,7 @@ pub mod host;
 mod incidents;
 mod insides;
 mod judgement;
+pub(crate) mod labels;
 mod lag;
 mod lag_points;
 mod lags;
@@ -51,6 +52,7 @@ use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Seed, T
 pub(crate) use self::driver::first_key;
 use self::host::Hosted;
 pub(crate) use self::incidents::checker_name;
+pub use self::labels::NodeLabels;
 use crate::bounds::{MeasureEntry, Subject};
 use crate::families::{External, OnNodes, Planted};
 use crate::file::model::Scenario;
@@ -169,7 +171,14 @@ pub trait Session: Send {
     /// Every event of the trace so far, in order, in words: what a trace file holds.
     fn trace(&self) -> Box<dyn Iterator<Item = LogLine> + '_>;
 
-    /// The same events as data.
+    /// What sentences should call each node at any moment so far, given that roles change and names do not.
+    fn labels(&self) -> NodeLabels {
+        let nodes = self.view(Window::plain(self.now(), self.now())).nodes;
+        let names: Vec<String> = nodes.into_iter().map(|node| node.name).collect();
+        NodeLabels::new(&names, &[])
+    }
+
+    /// The events of the trace as data.
     fn events(&self) -> Box<dyn Iterator<Item = TraceEvent> + '_>;
 
     /// The guarantees that fell so far: all anomalies in the order they were found and, once the run is over, what the

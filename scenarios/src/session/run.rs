@@ -12,6 +12,7 @@ use super::checkpoints::Checkpoints;
 use super::core::Core;
 use super::evidence::Evidence;
 use super::incidents::incidents;
+use super::labels::NodeLabels;
 use super::lifecycle::Ending;
 use super::plan::Plan;
 use super::protocol::Hosted;
@@ -166,7 +167,9 @@ impl<P: Hosted> Session for Run<P> {
             cause: heard.record.cause,
             node: Some(heard.record.node),
             kind: heard.record.kind.name().to_owned(),
-            text: event_text::event(&heard.record, heard.kind, &self.plan.names),
+            text: event_text::event(&heard.record, heard.kind, &|id| {
+                &self.plan.names[id.index()]
+            }),
         }
     }
 
@@ -289,6 +292,10 @@ impl<P: Hosted> Session for Run<P> {
 
     fn trace(&self) -> Box<dyn Iterator<Item = LogLine> + '_> {
         Box::new(views::log_lines(&self.plan, &self.core, Instant::ZERO))
+    }
+
+    fn labels(&self) -> NodeLabels {
+        self.core.labels.clone()
     }
 
     fn events(&self) -> Box<dyn Iterator<Item = TraceEvent> + '_> {

@@ -17,7 +17,7 @@ use super::logs;
 use super::plan::Plan;
 use super::protocol::Hosted;
 use super::view_cache::ViewCache;
-use crate::history::History;
+use crate::history::{History, without_padding};
 use crate::measures::{Behind, StaleReads};
 use crate::view::{BarsView, FactView, PartKind, PartView, PlacesView, RowView, SectionView};
 
@@ -135,7 +135,7 @@ fn section_view(first: &Section, nodes: &[NodeTold]) -> SectionView {
         view.is_reported |= section.is_reported;
         view.facts.extend(section.facts.iter().map(|fact| FactView {
             label: node.name.clone(),
-            text: format!("{}: {}", fact.name, fact.value),
+            text: format!("{}: {}", fact.name, without_padding(&fact.value)),
             is_under_way: false,
             rank: 1,
         }));
@@ -150,11 +150,11 @@ fn row(node: &NodeTold, note: &str, extents: &[Extent]) -> RowView {
         from: extent.from,
         to: extent.to,
         label: extent.label.clone(),
-        words: extent.words.clone(),
+        words: without_padding(&extent.words).into_owned(),
     };
     RowView {
         name: node.name.clone(),
-        note: note.to_owned(),
+        note: without_padding(note).into_owned(),
         parts: extents.iter().map(part).collect(),
         may_go: false,
     }

@@ -1,7 +1,9 @@
 //! From a run to what people see of it as it goes on.
 
+use std::sync::Arc;
+
 use seedbed_protocols::inspect::{Inspect, Positions, Role};
-use seedbed_sim::{EventId, Instant, NodeId, NodeState, RecordKind, Span, WallTime};
+use seedbed_sim::{ChunkedVec, EventId, Instant, NodeId, NodeState, RecordKind, Span, WallTime};
 
 use super::core::Core;
 use super::faults::FaultEntry;
@@ -11,7 +13,7 @@ use super::protocol::Hosted;
 use super::sections::sections;
 use super::view_cache::ViewCache;
 use super::{event_text, logs};
-use crate::history::{Completion, Function, Operation, OperationId, Value};
+use crate::history::{Completion, Function, Operation, OperationId, Value, without_padding};
 use crate::view::{
     self, FaultView, LogLine, MessageView, NodeView, OperationState, OperationView, View, Window,
 };
@@ -115,7 +117,7 @@ fn node_view<P: Hosted>(plan: &Plan, core: &Core<P>, id: NodeId) -> NodeView {
             (_, Some(reason)) => event_text::with_names(reason, &plan.names),
             (Some(status), None) => {
                 let log = process.and_then(Inspect::retained);
-                let name = |id: NodeId| plan.names[id.index()].clone();
+                let name = |id: NodeId| core.labels.label(id, world.now()).to_owned();
                 let waits_for = process.and_then(|it| it.seeking(&name)?.waits_for);
                 let doing = match waits_for {
                     Some(waits_for) => format!("appoints nobody: {waits_for}"),
@@ -198,17 +200,18 @@ fn operation_views<P: Hosted>(core: &Core<P>, window: Window) -> Vec<OperationVi
 
 pub(super) fn operation_view(operation: &Operation, in_witness: bool) -> OperationView {
     let completed = operation.completed.as_ref();
+    let show = |value: &Value| operation.show(value);
     let (state, ending) = match completed.map(|completed| &completed.completion) {
         None => (OperationState::Open, None),
-        Some(Completion::Ok(value)) => (OperationState::Ok, value.as_ref().map(Value::to_string)),
+        Some(Completion::Ok(value)) => (OperationState::Ok, value.as_ref().map(show)),
         Some(Completion::Fail(reason)) => (OperationState::Fail, Some(reason.to_string())),
         Some(Completion::Info(reason)) => (OperationState::Info, Some(reason.to_string())),
     };
     let result = match (&operation.function, state) {
-        (Function::Write(value), OperationState::Open | OperationState::Ok) => value.to_string(),
-        (Function::Create(value), OperationState::Open) => value.to_string(),
+        (Function::Write(value), OperationState::Open | OperationState::Ok) => show(value),
+        (Function::Create(value), OperationState::Open) => show(value),
         (Function::Create(value), OperationState::Ok) => {
-            format!("{value} → {}", ending.unwrap_or_default())
+            format!("{} → {}", show(value), ending.unwrap_or_default())
         }
         (Function::Execute(text), OperationState::Open) => text.to_string(),
         (Function::Execute(text), OperationState::Ok) => match ending {
@@ -260,31 +263,65 @@ fn message_views<P: Hosted>(core: &Core<P>) -> Vec<MessageView> {
     soonest.map(message).collect()
 }
 
+/// Whom the words for an event are for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Audience {
+    /// Plain names and whole values.
+    TraceFile,
+    /// [Labels](super::NodeLabels), and values without padding.
+    Person,
+}
+
+/// An event in words, as views show it.
 pub(super) fn log_line<P: Hosted>(plan: &Plan, core: &Core<P>, event: EventId) -> Option<LogLine> {
+    line_for(Audience::Person, plan, core, event)
+}
+
+fn line_for<P: Hosted>(
+    audience: Audience,
+    plan: &Plan,
+    core: &Core<P>,
+    event: EventId,
+) -> Option<LogLine> {
     let trace = core.world.trace();
     let record = trace.get(event)?;
-    let note = || {
-        let index = core.notes.partition_point(|(noted, _)| *noted < event);
-        let (noted, text) = core.notes.get(index)?;
-        // Only timed changes leave notes that no handler caused.
-        let source = match record.cause {
-            EventId::OUTSIDE => "change",
-            _ => &plan.names[record.node.index()],
-        };
-        (*noted == event).then(|| format!("{source}: {text}"))
+    let name = |id: NodeId| match audience {
+        Audience::TraceFile => plan.names[id.index()].as_str(),
+        Audience::Person => core.labels.label(id, record.at),
     };
     let text = match record.kind {
-        RecordKind::Note => note(),
         // The restart of a timed change is recorded as a crash that its note caused.
         RecordKind::Crash
             if trace
                 .get(record.cause)
                 .is_some_and(|it| it.kind == RecordKind::Note) =>
         {
-            Some(format!("{} shuts down", plan.names[record.node.index()]))
+            Some(format!("{} shuts down", name(record.node)))
         }
+        RecordKind::Note => note_of(&core.notes, event).map(|plain| {
+            let text = match audience {
+                Audience::TraceFile => plain.into(),
+                Audience::Person => {
+                    without_padding(note_of(&core.labelled_notes, event).unwrap_or(plain))
+                }
+            };
+            // Only timed changes leave notes that no handler caused.
+            match record.cause {
+                EventId::OUTSIDE => format!("change: {text}"),
+                _ => format!("{}: {text}", name(record.node)),
+            }
+        }),
         RecordKind::Fault | RecordKind::Lift => {
-            fault_in_words(plan, core, record.kind, record.detail)
+            let labels = core
+                .labels
+                .all(record.at)
+                .filter(|_| audience == Audience::Person);
+            fault_in_words(
+                labels.as_ref().unwrap_or(&plan.names),
+                core,
+                record.kind,
+                record.detail,
+            )
         }
         _ => None,
     };
@@ -295,12 +332,17 @@ pub(super) fn log_line<P: Hosted>(plan: &Plan, core: &Core<P>, event: EventId) -
         cause: record.cause,
         node: (!from_world).then_some(record.node),
         kind: record.kind.name().to_owned(),
-        text: text.unwrap_or_else(|| event_text::record(record, trace, &plan.names)),
+        text: text.unwrap_or_else(|| event_text::event(record, trace.kind_of(record), &name)),
     })
 }
 
+fn note_of(notes: &ChunkedVec<(EventId, Arc<str>)>, event: EventId) -> Option<&str> {
+    let (noted, text) = notes.get(notes.partition_point(|(noted, _)| *noted < event))?;
+    (*noted == event).then_some(text)
+}
+
 fn fault_in_words<P: Hosted>(
-    plan: &Plan,
+    names: &[String],
     core: &Core<P>,
     kind: RecordKind,
     id: u64,
@@ -310,7 +352,7 @@ fn fault_in_words<P: Hosted>(
         .faults
         .iter()
         .find(|entry| entry.id.is_some_and(|known| u64::from(known.0) == id))?;
-    let what = entry.what(&plan.names);
+    let what = entry.what(names);
     Some(match (kind, entry.by) {
         (RecordKind::Fault, Some(_)) => what,
         (RecordKind::Fault, None) => format!("fault begins: {what}"),
@@ -328,7 +370,7 @@ pub(super) fn log_lines<'a, P: Hosted>(
     let first = trace.first_at(from);
     trace
         .records(first)
-        .filter_map(|(event, _)| log_line(plan, core, event))
+        .filter_map(|(event, _)| line_for(Audience::TraceFile, plan, core, event))
 }
 
 fn latest_log_lines<P: Hosted>(plan: &Plan, core: &Core<P>, window: Window) -> Vec<LogLine> {

@@ -72,6 +72,7 @@ mod convergence;
 mod deletes;
 mod durability;
 mod final_state;
+mod fingerprint;
 pub mod guarantee;
 mod ladder;
 pub mod linearizable;
@@ -543,7 +544,7 @@ fn repeated(history: &History, write: OperationId) -> String {
     let operation = history.operation(write);
     format!(
         "{} is written to {} twice, so a read does not identify its write",
-        story::left_behind(operation),
+        story::quote_or_nothing(operation.written()),
         story::object(operation)
     )
 }

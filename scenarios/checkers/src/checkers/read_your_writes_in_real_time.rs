@@ -22,7 +22,7 @@ use crate::history::{
 
 use super::deletes::{AbsentRead, Deletes};
 use super::per_session::PerSession;
-use super::story::{between, left_behind, object, quote_or_nothing, tell, the_update, user};
+use super::story::{between, left_behind, object, quote_option, quote_update, tell, user};
 use super::{OnlineChecker, Question, Ruling, Unsupported, Witness, ladder};
 
 /// See the [module](self).
@@ -183,7 +183,7 @@ fn missed(
     older: Option<OperationId>,
 ) -> Witness {
     let (reader, update) = (history.operation(read), history.operation(floor));
-    let got = quote_or_nothing(reader.returned());
+    let got = quote_option(reader.returned());
     let acknowledged_at = update
         .completed
         .as_ref()
@@ -203,7 +203,7 @@ fn missed(
     story.push(format!(
         "The read began {} after {} was acknowledged to the same {}, so it had to see that or something newer: {} is violated.",
         between(acknowledged_at, reader.invoked_at),
-        the_update(update),
+        quote_update(update),
         promise.whom(),
         promise.name(),
     ));

@@ -4,7 +4,10 @@ use std::collections::BTreeMap;
 
 use seedbed_sim::{Instant, Span};
 
-use crate::history::{Completion, Function, History, Operation, OperationId, Place, Value};
+use super::fingerprint;
+use crate::history::{
+    Completion, Function, History, Operation, OperationId, Place, Value, without_padding,
+};
 
 /// Longer names and values are cut, so that a story keeps to its lines.
 const TEXT_CHARS_MAX: usize = 28;
@@ -46,7 +49,9 @@ pub(super) struct StoryFormat<'a> {
 impl<'a> StoryFormat<'a> {
     /// For a story in which these values are told.
     pub(super) fn new<'v>(clock: Clock<'a>, values: impl IntoIterator<Item = &'v Value>) -> Self {
-        let texts = values.into_iter().map(Value::to_string);
+        let texts = values
+            .into_iter()
+            .map(|value| without_padding(&value.to_string()).into_owned());
         let mut texts: Vec<String> = texts.filter(|it| is_long(it)).collect();
         texts.sort_unstable();
         texts.dedup();
@@ -80,7 +85,7 @@ impl<'a> StoryFormat<'a> {
         if self.differs_from.is_empty() {
             return quote(value);
         }
-        let text = value.to_string();
+        let text = without_padding(&value.to_string()).into_owned();
         let Some(&from) = self.differs_from.get(&text) else {
             return quote(value);
         };
@@ -169,18 +174,16 @@ pub(super) fn user(operation: &Operation) -> String {
     }
 }
 
-/// A name or value, cut where it is long. Dots at the cut say nothing: generated values are filled up with them.
+/// A name or value, cut where it is long.
 pub fn shorten(text: &str) -> String {
     if !is_long(text) {
         return text.to_owned();
     }
     let start: String = text.chars().take(TEXT_CHARS_MAX - 1).collect();
-    let mut short = start.trim_end_matches('.').to_owned();
-    short.push('…');
-    short
+    start + "…"
 }
 
-fn is_long(text: &str) -> bool {
+pub(super) fn is_long(text: &str) -> bool {
     text.chars().count() > TEXT_CHARS_MAX
 }
 
@@ -192,22 +195,37 @@ pub fn object(operation: &Operation) -> String {
     }
 }
 
-/// A value as JSON shows it: texts in quotes, control characters escaped.
-pub(super) fn quote(value: &Value) -> String {
+/// A value as JSON shows it, without padding, and cut if it is long.
+pub(super) fn abbreviate(value: &Value) -> String {
     match value {
-        Value::Text(text) => format!("{:?}", shorten(text)),
-        other => shorten(&other.to_string()),
+        Value::Text(text) => format!("{:?}", shorten(&without_padding(text))),
+        other => shorten(&without_padding(&other.to_string())),
     }
 }
 
-/// A value in quotes, or `nothing`.
-pub fn quote_or_nothing(value: Option<&Value>) -> String {
+/// A value in a witness: abbreviated, and with a [`fingerprint`] if that leaves anything out.
+pub(super) fn quote(value: &Value) -> String {
+    let (text, abbreviation) = (value.to_string(), abbreviate(value));
+    if is_long(&text) || without_padding(&text) != text {
+        fingerprint::append(&abbreviation, &text)
+    } else {
+        abbreviation
+    }
+}
+
+/// A value in a witness, or `nothing`.
+pub(super) fn quote_option(value: Option<&Value>) -> String {
     value.map_or_else(|| "nothing".to_owned(), quote)
+}
+
+/// A value in quotes, without padding and cut if it is long, or `nothing`.
+pub fn quote_or_nothing(value: Option<&Value>) -> String {
+    value.map_or_else(|| "nothing".to_owned(), abbreviate)
 }
 
 /// What an update left behind: a value in quotes, or `nothing` for a delete.
 pub(super) fn left_behind(operation: &Operation) -> String {
-    quote_or_nothing(operation.written())
+    quote_option(operation.written())
 }
 
 /// What a replica holds in the end: `60000.000 ms  f1 holds x = "a" in the end`.
@@ -224,12 +242,20 @@ pub(super) fn holds(at: Instant, replica: &str, key: &str, value: Option<&Value>
 
 /// `the write of "a"`, `the delete`.
 pub fn the_update(operation: &Operation) -> String {
-    the_update_in(operation, &StoryFormat::new(Clock::Times, []))
+    describe_update(operation, &abbreviate)
+}
+
+/// The same in a witness.
+pub(super) fn quote_update(operation: &Operation) -> String {
+    quote_update_in(operation, &StoryFormat::new(Clock::Times, []))
 }
 
 /// The same as part of a story.
-pub(super) fn the_update_in(operation: &Operation, format: &StoryFormat<'_>) -> String {
-    let quote = |value: &Value| format.quote(value);
+pub(super) fn quote_update_in(operation: &Operation, format: &StoryFormat<'_>) -> String {
+    describe_update(operation, &|value| format.quote(value))
+}
+
+fn describe_update(operation: &Operation, quote: &dyn Fn(&Value) -> String) -> String {
     match &operation.function {
         Function::Write(value) => format!("the write of {}", quote(value)),
         Function::CompareAndSet { new, .. } => format!("the compare-and-set to {}", quote(new)),

@@ -4,6 +4,7 @@ use seedbed_sim::{EventId, Instant};
 
 use crate::history::{History, OperationId};
 
+use super::fingerprint::Fingerprints;
 use super::{Ruling, Terms, Unsupported};
 
 /// What a checker says of a run.
@@ -99,7 +100,7 @@ impl Witness {
         operations: Vec<OperationId>,
         at: Instant,
         summary: String,
-        story: Vec<String>,
+        mut story: Vec<String>,
     ) -> Self {
         let mut events: Vec<EventId> = operations
             .iter()
@@ -110,6 +111,12 @@ impl Witness {
             .collect();
         events.sort_unstable();
         events.dedup();
+        story.push(summary);
+        let fingerprints = Fingerprints::of(history, &operations, &story);
+        for line in &mut story {
+            *line = fingerprints.remove_unneeded(line);
+        }
+        let summary = story.pop().expect("it was just added");
         Self {
             operations,
             events,

@@ -23,6 +23,7 @@
 mod index;
 mod json;
 mod operation;
+mod padding;
 pub(crate) mod pages;
 pub mod sketch;
 #[cfg(test)]
@@ -33,6 +34,7 @@ pub use operation::{
     Completed, Completion, Function, Invocation, Operation, OperationId, ProcessId, Reason,
     SessionId,
 };
+pub use padding::without_padding;
 pub use value::Value;
 
 use std::collections::BTreeSet;

@@ -227,6 +227,7 @@ fn label(operation: &Operation, is_one_key: bool) -> String {
         true => String::new(),
         false => format!("{}: ", short(&operation.key)),
     };
+    let quote = |value: &Value| short(&operation.show(value));
     let name = operation.function.name();
     let asked = match &operation.function {
         Function::CompareAndSet { expected, new } => {
@@ -254,10 +255,6 @@ fn label(operation: &Operation, is_one_key: bool) -> String {
     }
 }
 
-fn quote(value: &Value) -> String {
-    short(&value.to_string())
-}
-
 /// A name or value, cut where it is long.
 fn short(text: &str) -> String {
     const CHARS_MAX: usize = 16;
@@ -265,7 +262,7 @@ fn short(text: &str) -> String {
         return text.to_owned();
     }
     let start: String = text.chars().take(CHARS_MAX - 1).collect();
-    format!("{}…", start.trim_end_matches('.'))
+    start + "…"
 }
 
 /// The words that the axis shows at a place.

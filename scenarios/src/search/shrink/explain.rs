@@ -13,7 +13,7 @@ use crate::file::Part;
 use crate::file::model::{Routing, Scenario, Step, When};
 use crate::history::{Function, Operation};
 use crate::report::VerdictReport;
-use crate::session::Keep;
+use crate::session::{Keep, NodeLabels};
 use crate::view::Window;
 
 /// Something without which the check holds.
@@ -46,6 +46,7 @@ pub(super) fn explain(
         scenario,
         goal,
         sent: run.messages(),
+        labels: run.labels(),
         faults: run.view(all).faults.into_iter().map(|it| it.what).collect(),
         witness: witness(verdict, &operations),
         operations: &operations,
@@ -85,6 +86,7 @@ struct Told<'a> {
     scenario: &'a Scenario,
     goal: &'a Goal<'a>,
     sent: Vec<MessageSent>,
+    labels: NodeLabels,
     /// The faults in words, in the scenario's order.
     faults: Vec<String>,
     /// The operations of the story, in the order of their beginnings.
@@ -142,8 +144,7 @@ impl Told<'_> {
     }
 
     fn read_in_words(&self, read: &Operation) -> String {
-        let completed = read.completed.as_ref();
-        let at = completed.and_then(|it| it.replica.as_deref());
+        let at = self.labels.answered_by(read);
         let at = at.map_or(String::new(), |replica| format!(" at {replica}"));
         format!("read of {}{at}", shorten(&read.key))
     }

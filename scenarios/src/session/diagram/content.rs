@@ -394,9 +394,9 @@ fn labels(operation: &Operation) -> [String; 3] {
     let value = |length| match (operation.completion(), function.argument()) {
         (Some(Completion::Ok(None)), _) if !function.is_update() => " → ∅".to_owned(),
         (Some(Completion::Ok(Some(value))), _) if !function.is_update() => {
-            format!(" → {}", shortened(&value.to_string(), length))
+            format!(" → {}", shortened(&operation.show(value), length))
         }
-        (_, Some(argument)) => format!(" = {}", shortened(&argument.to_string(), length)),
+        (_, Some(argument)) => format!(" = {}", shortened(&operation.show(&argument), length)),
         _ => String::new(),
     };
     let full = format!("{name} {key}{}", value(20));

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::checkers::story::{object, quote, shorten};
+use crate::checkers::story::{abbreviate, object, shorten};
 use crate::history::{Function, History, KeyId, OperationId, Value};
 
 /// What a read found.
@@ -38,7 +38,7 @@ impl<'a> Appends<'a> {
             if of_key.insert(element, operation.id).is_some() {
                 let reason = format!(
                     "{} is appended to {} twice, so a read does not identify its append",
-                    quote(element),
+                    abbreviate(element),
                     object(operation)
                 );
                 appends.unclear.get_or_insert(reason);

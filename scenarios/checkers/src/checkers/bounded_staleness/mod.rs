@@ -21,7 +21,7 @@ use seedbed_sim::Span;
 use crate::history::{History, OperationId};
 use crate::measures::{Behind, each_read};
 
-use super::story::{between, left_behind, object, quote_or_nothing, tell, the_update, user};
+use super::story::{between, left_behind, object, quote_option, quote_update, tell, user};
 use super::{Order, Question, Ruling, Terms, Unsupported, Witness};
 
 const NO_READS: &str = "no read shows how old it was";
@@ -115,14 +115,14 @@ fn stale(history: &History, asked: &Terms, behind: &Behind) -> Witness {
         .saturating_sub(behind.time.as_nanos());
     story.push(format!(
         "{}{more} had taken effect {} before the read began; the limit is {bound}: bounded-staleness is violated.",
-        super::story::capital(&the_update(update)),
+        super::story::capital(&quote_update(update)),
         between(seedbed_sim::Instant::from_nanos(effective), read.invoked_at),
     ));
     let summary = format!(
         "{} read {} and got {}, not {}: {}",
         user(read),
         object(read),
-        quote_or_nothing(read.returned()),
+        quote_option(read.returned()),
         left_behind(update),
         in_words(behind.versions, behind.time),
     );

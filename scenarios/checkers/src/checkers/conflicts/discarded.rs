@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 use crate::history::{History, OperationId, Place};
 
-use super::super::story::{capital, holds, object, tell, the_update, user};
+use super::super::story::{capital, holds, object, quote_update, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::objects::{Eye, Kind, Look, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
@@ -136,8 +136,8 @@ fn discarded(
     };
     story.push(format!(
         "{} and {} were concurrent and both acknowledged, but no client ever saw the first: no-discarded-conflict is violated.",
-        capital(&the_update(update)),
-        the_update(winner)
+        capital(&quote_update(update)),
+        quote_update(winner)
     ));
     let summary = format!(
         "{}'s acknowledged {} to {} was silently discarded: {}'s concurrent one was kept",

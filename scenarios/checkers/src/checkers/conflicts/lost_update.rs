@@ -21,7 +21,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::history::{Function, History, KeyId, Operation, OperationId, Place, SessionId, Source};
 
-use super::super::story::{capital, holds, object, quote, shorten, tell, the_update, user};
+use super::super::story::{capital, holds, object, quote, quote_update, shorten, tell, user};
 use super::super::{InitialState, NullRead, Question, Ruling, Unsupported, Witness};
 use super::objects::{Kind, Look, elements, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
@@ -273,7 +273,7 @@ pub(super) fn from_one_version(one: ReadModifyWrite, other: ReadModifyWrite) -> 
 fn same_base(history: &History, one: ReadModifyWrite, other: ReadModifyWrite) -> Witness {
     let base = match one.base {
         Base::Beginning => "what was there at first".to_owned(),
-        Base::Write(write) => the_update(history.operation(write)),
+        Base::Write(write) => quote_update(history.operation(write)),
     };
     let (first, second) = (
         history.operation(one.update),
@@ -297,8 +297,8 @@ fn overwritten(history: &History, lost: OperationId, by: ReadModifyWrite) -> Wit
     let (update, writer) = (history.operation(lost), history.operation(by.update));
     let reason = format!(
         "{} came between {} and the version it was based on, so it was overwritten unseen: no-lost-update is violated.",
-        capital(&the_update(update)),
-        the_update(writer),
+        capital(&quote_update(update)),
+        quote_update(writer),
     );
     let summary = format!(
         "{} overwrote {}'s update of {} without having seen it",
@@ -364,8 +364,8 @@ fn of_list(
             story.push(holds(question.at, &replica.name, &lost.key, look.value));
             story.push(format!(
                 "{} was acknowledged and is not there, though {} is: no-lost-update is violated.",
-                capital(&the_update(lost)),
-                the_update(history.operation(other)),
+                capital(&quote_update(lost)),
+                quote_update(history.operation(other)),
             ));
             let summary = format!(
                 "{}'s append to {} is lost: {} is there without it",

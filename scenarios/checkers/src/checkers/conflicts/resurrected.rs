@@ -11,7 +11,7 @@
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
-use super::super::story::{capital, holds, object, quote, shorten, tell, the_update, user};
+use super::super::story::{capital, holds, object, quote, quote_update, shorten, tell, user};
 use super::super::{Question, ReplicaContents, Ruling, Unsupported, Witness};
 use super::objects::{Eye, Kind, Look, kinds, looks};
 use super::{nothing_to_judge, why_no_reads_name_writes};
@@ -137,8 +137,8 @@ fn told(
     };
     story.push(format!(
         "{} was acknowledged after {}, and nobody wrote {what} again: no-resurrected-delete is violated.",
-        capital(&the_update(deleter)),
-        the_update(writer),
+        capital(&quote_update(deleter)),
+        quote_update(writer),
     ));
     let summary = format!(
         "{} holds {what} of {} again, which {} had deleted",

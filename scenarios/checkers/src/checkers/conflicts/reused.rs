@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 
 use crate::history::{Function, Operation, OperationId};
 
-use super::super::story::{object, quote_or_nothing, tell};
+use super::super::story::{object, quote_option, tell};
 use super::super::{Question, Ruling, Unsupported, Witness};
 
 /// See the [module](self).
@@ -42,7 +42,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
 fn told(question: &Question<'_>, first: OperationId, second: OperationId) -> Witness {
     let history = question.history;
     let (one, other) = (history.operation(first), history.operation(second));
-    let number = quote_or_nothing(other.returned());
+    let number = quote_option(other.returned());
     let story = vec![
         tell(history, first),
         tell(history, second),
@@ -51,7 +51,7 @@ fn told(question: &Question<'_>, first: OperationId, second: OperationId) -> Wit
             object(other)
         ),
     ];
-    let value = |operation: &Operation| quote_or_nothing(operation.function.argument().as_ref());
+    let value = |operation: &Operation| quote_option(operation.function.argument().as_ref());
     let summary = format!(
         "{} and {} were both given number {number} of {}",
         value(one),

@@ -17,7 +17,7 @@ use std::sync::Arc;
 
 use crate::history::{Function, History, HistoryEvent, KeyId, OperationId, Place, Source};
 
-use super::super::story::{between, capital, object, shorten, tell, the_update, user};
+use super::super::story::{between, capital, object, quote_update, shorten, tell, user};
 use super::super::{NullRead, Question, Ruling, Unsupported, Witness};
 use super::lost_update::{Base, ReadModifyWrite, from_one_version, read_modify_writes};
 use super::objects::kinds;
@@ -208,9 +208,9 @@ fn rules_on(history: &History, read: &Read, missed: OperationId) -> Witness {
     story.push(format!(
         "{} was acknowledged by {there}. {} later {here} accepted {} and then answered without it, so both act as \
          leader: no-split-brain is violated.",
-        capital(&the_update(update)),
+        capital(&quote_update(update)),
         capital(&between(acknowledged, own.invoked_at)),
-        the_update(own),
+        quote_update(own),
     ));
     let reader = history.operation(read.read);
     let summary = format!(

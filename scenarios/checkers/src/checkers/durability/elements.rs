@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::checkers::conflicts::objects::{Kind, elements};
-use crate::checkers::story::{capital, holds, quote, shorten, tell, the_update, user};
+use crate::checkers::story::{capital, holds, quote, quote_update, shorten, tell, user};
 use crate::checkers::{InitialState, Question, Witness};
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -129,7 +129,7 @@ fn missing(history: &History, lost: &Operation, held: &Held<'_>) -> Wrong {
     };
     story.push(format!(
         "{} {why}: durability is violated.",
-        capital(&the_update(lost))
+        capital(&quote_update(lost))
     ));
     let what = match &lost.function {
         Function::Remove(element) => format!("the removal of {}", quote(element)),

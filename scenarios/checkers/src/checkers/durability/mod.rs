@@ -32,7 +32,7 @@ use crate::history::{History, Operation, OperationId, Value};
 
 use super::conflicts::objects::{Kind, kinds};
 use super::story::{
-    capital, holds, left_behind, quote, quote_or_nothing, shorten, tell, the_update, user,
+    capital, holds, left_behind, quote, quote_option, quote_update, shorten, tell, user,
 };
 use super::{FinalState, Level, Question, Ruling, Unsupported, Witness};
 
@@ -141,14 +141,14 @@ fn lost_update(
     story.push(holds(held.at, held.replica, held.key, held.value));
     story.push(format!(
         "{} was acknowledged, and nothing newer took its place: durability is violated.",
-        capital(&the_update(update)),
+        capital(&quote_update(update)),
     ));
     let summary = format!(
         "{} lost {}'s acknowledged update of {}: it holds {}, not {}",
         shorten(held.replica),
         user(update),
         shorten(held.key),
-        quote_or_nothing(held.value),
+        quote_option(held.value),
         left_behind(update),
     );
     Wrong::Lost(Witness::new(history, operations, held.at, summary, story))

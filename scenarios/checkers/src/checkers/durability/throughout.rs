@@ -16,7 +16,7 @@ use std::collections::BTreeSet;
 use crate::checkers::conflicts::lost_update::updates;
 use crate::checkers::conflicts::objects::{Kind, Look, elements, kinds, looks};
 use crate::checkers::story::{
-    between, capital, left_behind, object, quote, quote_or_nothing, tell, the_update, user,
+    between, capital, left_behind, object, quote, quote_option, quote_update, tell, user,
 };
 use crate::checkers::{Order, Question, Ruling, Unsupported, Witness};
 use crate::history::{Function, Operation, Source, Value};
@@ -116,14 +116,14 @@ fn absent(question: &Question<'_>, missed: &Operation, read: &Operation) -> Witn
     };
     story.push(format!(
         "{} was {since} the read began, which does not show it or anything newer: durability-throughout is violated.",
-        capital(&the_update(missed))
+        capital(&quote_update(missed))
     ));
     let summary = format!(
         "{} read {} and got {}, without {}",
         user(read),
         object(read),
-        quote_or_nothing(read.returned()),
-        the_update(missed)
+        quote_option(read.returned()),
+        quote_update(missed)
     );
     let at = read.completed.as_ref().expect("the read has ended").at;
     Witness::new(history, operations, at, summary, story)

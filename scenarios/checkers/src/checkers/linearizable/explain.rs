@@ -1,7 +1,7 @@
 //! Where it became impossible, and what would have been possible there.
 
 use crate::checkers::Witness;
-use crate::checkers::story::{Clock, StoryFormat, shorten, tell_in, the_update_in, user, values};
+use crate::checkers::story::{Clock, StoryFormat, quote_update_in, shorten, tell_in, user, values};
 use crate::history::{Function, History, Operation, OperationId, Place, Value};
 
 use super::fifo;
@@ -274,16 +274,16 @@ fn did(operation: &Operation, format: &StoryFormat<'_>) -> String {
         Function::CompareAndSet { expected, .. } if operation.is_fail() => format!(
             "{who} does not find {} in {key} with {}",
             format.quote_or_nothing(expected.as_ref()),
-            the_update_in(operation, format)
+            quote_update_in(operation, format)
         ),
         Function::CompareAndSet { expected, .. } => format!(
             "{who} finds {} in {key} with {}",
             format.quote_or_nothing(expected.as_ref()),
-            the_update_in(operation, format)
+            quote_update_in(operation, format)
         ),
         _ => format!(
             "{who} was acknowledged {}",
-            the_update_in(operation, format)
+            quote_update_in(operation, format)
         ),
     }
 }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::checkers::Witness;
 use crate::checkers::acts::{ActId, Acts, Graph, Source, Why};
 use crate::checkers::causal::order::{tell_cycle, tell_pattern, thin_air_read};
-use crate::checkers::story::{object, quote, quote_or_nothing, the_update, user};
+use crate::checkers::story::{object, quote, quote_option, quote_update, user};
 use crate::history::History;
 
 use super::{shown, source};
@@ -201,9 +201,9 @@ impl<'a> Forced<'a> {
         let operation = |act: ActId| history.operation(acts.all[act].operation);
         let (reader, writer, knower) = (operation(read), operation(update), operation(by));
         let what = match writer.written() {
-            _ if matches!(source(&acts.all[read]), Some(Source::List(_))) => the_update(writer),
+            _ if matches!(source(&acts.all[read]), Some(Source::List(_))) => quote_update(writer),
             Some(value) => quote(value),
-            None => the_update(writer),
+            None => quote_update(writer),
         };
         let (summary, reason) = if by != update {
             (
@@ -218,25 +218,31 @@ impl<'a> Forced<'a> {
                 format!("without {what}, which was their own"),
                 format!(
                     "{} came from the same session and ended before the read began, so it had to be visible",
-                    the_update(writer)
+                    quote_update(writer)
                 ),
             )
         } else {
             (
                 format!("without {what}, which had to be visible"),
-                format!("{} had to be visible by then", the_update(writer)),
+                format!("{} had to be visible by then", quote_update(writer)),
             )
         };
         let got = format!(
             "{} read {} and got {}",
             user(reader),
             object(reader),
-            quote_or_nothing(reader.returned())
+            quote_option(reader.returned())
         );
         let why = format!("{reason}; yet the read shows neither that nor anything newer");
-        let mut witness = tell_pattern(history, acts, &[update, by, read], &why, self.guarantee);
-        witness.summary = format!("{got}, {summary}");
-        self.found.push(witness);
+        let pattern = tell_pattern(history, acts, &[update, by, read], &why, self.guarantee);
+        let summary = format!("{got}, {summary}");
+        self.found.push(Witness::new(
+            history,
+            pattern.operations,
+            pattern.at,
+            summary,
+            pattern.story,
+        ));
     }
 
     /// The knot of all updates up to one, made where it is missing.

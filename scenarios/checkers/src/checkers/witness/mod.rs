@@ -59,6 +59,7 @@ pub use lines::WitnessLines;
 
 use crate::history::{OperationId, Value};
 
+use super::fingerprint::Fingerprints;
 use super::story::{Clock, StoryFormat, tell, tell_by, tell_in, values};
 use super::{Check, Question, Witness};
 use search::Bench;
@@ -137,10 +138,18 @@ pub fn retell(question: &Question<'_>, found: &Witness, clock: Clock<'_>) -> Wit
     if clock == Clock::Times {
         return found;
     }
+    let mut lines = found.story.clone();
+    lines.extend(
+        found
+            .operations
+            .iter()
+            .map(|&id| tell(question.history, id)),
+    );
+    let fingerprints = Fingerprints::of(question.history, &found.operations, &lines);
     for &id in &found.operations {
-        let told = tell(question.history, id);
+        let told = fingerprints.remove_unneeded(&tell(question.history, id));
         for line in found.story.iter_mut().filter(|line| **line == told) {
-            *line = tell_by(question.history, id, clock);
+            *line = fingerprints.remove_unneeded(&tell_by(question.history, id, clock));
         }
     }
     found

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::checkers::story::{StoryFormat, capital, object, the_update_in, user};
+use crate::checkers::story::{StoryFormat, capital, object, quote_update_in, user};
 use crate::checkers::{InitialState, Model, Order, Question, Witness};
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -39,7 +39,7 @@ pub(super) fn summary(
         }
         Function::Dequeue => format!("dequeued from {key} and got {got}"),
         _ => {
-            let what = the_update_in(culprit, format);
+            let what = quote_update_in(culprit, format);
             format!("got {what} acknowledged for {key}")
         }
     };

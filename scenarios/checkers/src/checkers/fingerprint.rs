@@ -1,0 +1,118 @@
+//! Keeps abbreviated values apart in a proof.
+//!
+//! Stories drop padding and cut long values, so two different values could look equal. An abbreviated value is therefore
+//! quoted with a fingerprint: `"shop-17" (16 bytes, #3fa2c01d77e0)`. When a witness is complete, [`Fingerprints`] removes all
+//! that its reader does not need, which is nearly always all of them.
+//!
+//! The first four digits identify the abbreviation, and the other eight the value.
+
+use std::ops::Range;
+
+use xxhash_rust::xxh3::xxh3_64;
+
+use super::story::{abbreviate, is_long, quote, values};
+use crate::history::{History, OperationId, Value};
+
+const BEFORE_DIGITS: &str = " bytes, #";
+const DIGITS: usize = 12;
+const ABBREVIATION_DIGITS: usize = 4;
+
+/// `abbreviation` followed by the fingerprint of the whole `text`.
+pub(super) fn append(abbreviation: &str, text: &str) -> String {
+    let (id, hash) = (
+        abbreviation_id(abbreviation),
+        xxh3_64(text.as_bytes()) as u32,
+    );
+    format!(
+        "{abbreviation} ({}{BEFORE_DIGITS}{id}{hash:08x})",
+        text.len()
+    )
+}
+
+fn abbreviation_id(abbreviation: &str) -> String {
+    format!("{:04x}", xxh3_64(abbreviation.as_bytes()) as u16)
+}
+
+/// Which fingerprints one witness needs.
+#[derive(Default)]
+pub(super) struct Fingerprints {
+    /// The abbreviations that stand for several values, by their digits.
+    ambiguous: Vec<String>,
+    /// Quotations that took a person's own dots for padding, each with its replacement.
+    restored: Vec<(String, String)>,
+}
+
+impl Fingerprints {
+    pub(super) fn of(history: &History, operations: &[OperationId], lines: &[String]) -> Self {
+        let mut this = Self::default();
+        let mut seen: Vec<String> = lines
+            .iter()
+            .flat_map(|line| find(line))
+            .map(|(_, digits)| digits.to_owned())
+            .collect();
+        if seen.is_empty() {
+            return this;
+        }
+        for operation in operations.iter().map(|&id| history.operation(id)) {
+            for value in values(operation) {
+                let (quoted, abbreviation) = (quote(value), abbreviate(value));
+                let is_held = |line: &String| {
+                    line.strip_suffix(" in the end")
+                        .is_some_and(|held| held.ends_with(&abbreviation))
+                };
+                // A value that is shown in full, by a client or a replica, can look like the abbreviation of another.
+                if quoted == abbreviation || lines.iter().any(is_held) {
+                    seen.push(abbreviation_id(&abbreviation));
+                } else if let Value::Text(text) = value
+                    && !is_long(text)
+                    && operation.show(value) == **text
+                {
+                    this.restored.push((quoted, format!("{text:?}")));
+                }
+            }
+        }
+        seen.sort_unstable();
+        seen.dedup();
+        seen.iter_mut()
+            .for_each(|digits| digits.truncate(ABBREVIATION_DIGITS));
+        this.ambiguous = seen
+            .windows(2)
+            .filter(|pair| pair[0] == pair[1])
+            .map(|pair| pair[0].clone())
+            .collect();
+        this
+    }
+
+    pub(super) fn remove_unneeded(&self, line: &str) -> String {
+        let line = self
+            .restored
+            .iter()
+            .fold(line.to_owned(), |line, (quoted, whole)| {
+                line.replace(quoted, whole)
+            });
+        let (mut shown, mut copied) = (String::new(), 0);
+        for (range, digits) in find(&line) {
+            if !self.ambiguous.iter().any(|id| digits.starts_with(id)) {
+                shown.push_str(&line[copied..range.start]);
+                copied = range.end;
+            }
+        }
+        shown + &line[copied..]
+    }
+}
+
+/// The fingerprints in a line, each with its digits.
+fn find(line: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
+    line.match_indices('#').filter_map(|(hash, _)| {
+        let before = line[..=hash]
+            .strip_suffix(BEFORE_DIGITS)?
+            .trim_end_matches(|c: char| c.is_ascii_digit())
+            .strip_suffix(" (")?;
+        let end = hash + DIGITS + "#)".len();
+        let digits = line.get(hash + 1..end)?.strip_suffix(')')?;
+        digits
+            .bytes()
+            .all(|byte| byte.is_ascii_hexdigit())
+            .then_some((before.len()..end, digits))
+    })
+}

@@ -1,0 +1,282 @@
+//! What sentences call a node whose name suggests a role that it does not have.
+//!
+//! ```text
+//!   name         at first     cut off, after the failover     after it has rejoined
+//!   leader       leader       leader (deposed)                leader (now a follower)
+//!   follower-1   follower-1   follower-1 (now the leader)     follower-1 (now the leader)
+//! ```
+//!
+//! Labels are for people. Scenario files, histories, trace files and the names in JSON use the plain names.
+
+use std::sync::Arc;
+
+use seedbed_protocols::inspect::{Leading, Role};
+use seedbed_sim::{Instant, NodeId};
+
+use crate::checkers::Witness;
+use crate::history::{History, Operation};
+
+/// The label of each node at each moment of a run so far. Cheap to clone and to query.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct NodeLabels {
+    nodes: Arc<Vec<Node>>,
+    /// Whether the protocol has reported a leader through [`Leading`].
+    reports_leaders: bool,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Node {
+    name: String,
+    /// `None` for clients and services.
+    partition: Option<usize>,
+    suggested: Option<Role>,
+    /// As last seen. A node that is down keeps its role.
+    role: Option<Role>,
+    /// The last epoch in which it led.
+    epoch: Option<u64>,
+    changes: Vec<Change>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq)]
+struct Change {
+    at: Instant,
+    label: String,
+    role: Role,
+    is_deposed: bool,
+}
+
+/// What to call a replica that has `role`: its name, followed by the role if the name suggests another one.
+pub(crate) fn label_in_role(name: &str, role: Role) -> String {
+    let remark = match (suggested_role(name), role) {
+        (suggested, _) if suggested.is_none_or(|suggested| suggested == role) => None,
+        (_, Role::Replica | Role::Client | Role::Service)
+        | (Some(Role::Leader), Role::Head)
+        | (Some(Role::Follower), Role::Middle | Role::Tail) => None,
+        (_, Role::Leader) => Some("the leader"),
+        (_, Role::Follower) => Some("a follower"),
+        (_, Role::Head) => Some("the head"),
+        (_, Role::Middle) => Some("in the middle"),
+        (_, Role::Tail) => Some("the tail"),
+        (_, Role::Spare) => Some("a spare"),
+    };
+    remark.map_or_else(
+        || name.to_owned(),
+        |remark| format!("{name} (now {remark})"),
+    )
+}
+
+/// What to call a leader after another has taken over, until it takes on a new role.
+pub(crate) fn label_when_deposed(name: &str) -> String {
+    match suggested_role(name) {
+        Some(Role::Leader) => format!("{name} (deposed)"),
+        Some(_) => format!("{name} (deposed as leader)"),
+        None => name.to_owned(),
+    }
+}
+
+fn suggested_role(name: &str) -> Option<Role> {
+    name.to_ascii_lowercase()
+        .split(|c: char| !c.is_alphabetic())
+        .find_map(|word| match word {
+            "leader" | "primary" | "master" => Some(Role::Leader),
+            "follower" | "secondary" | "standby" | "backup" => Some(Role::Follower),
+            "head" => Some(Role::Head),
+            "middle" => Some(Role::Middle),
+            "tail" => Some(Role::Tail),
+            "spare" => Some(Role::Spare),
+            _ => None,
+        })
+}
+
+impl NodeLabels {
+    /// What to call a node in a sentence about the moment `at`, such as `follower-1 (now the leader)`.
+    ///
+    /// # Panics
+    /// If the run has no such node.
+    pub fn label(&self, node: NodeId, at: Instant) -> &str {
+        self.nodes[node.index()].label(at)
+    }
+
+    /// The same by name. An unknown name is returned as it is.
+    pub fn label_of<'a>(&'a self, name: &'a str, at: Instant) -> &'a str {
+        self.find(name).map_or(name, |node| node.label(at))
+    }
+
+    /// What to call the replica that answered an operation; `None` if none did.
+    pub fn answered_by<'a>(&'a self, operation: &'a Operation) -> Option<&'a str> {
+        let completed = operation.completed.as_ref()?;
+        let name = completed.replica.as_deref()?;
+        // A leader may step down while its acknowledgement is on the way.
+        let as_leader = self
+            .find(name)
+            .filter(|_| operation.is_update())
+            .and_then(|node| {
+                let first = node
+                    .changes_until(operation.invoked_at)
+                    .len()
+                    .saturating_sub(1);
+                node.changes_until(completed.at)[first..]
+                    .iter()
+                    .rfind(|change| change.role.takes_writes())
+            });
+        Some(as_leader.map_or_else(|| self.label_of(name, completed.at), |change| &change.label))
+    }
+
+    /// The labels of all nodes in order; `None` if they are just the names.
+    pub(super) fn all(&self, at: Instant) -> Option<Vec<String>> {
+        self.nodes
+            .iter()
+            .any(|node| node.label(at).len() != node.name.len())
+            .then(|| {
+                self.nodes
+                    .iter()
+                    .map(|node| node.label(at).to_owned())
+                    .collect()
+            })
+    }
+
+    pub(super) fn new(names: &[String], partitions: &[Vec<NodeId>]) -> Self {
+        let node = |(name, id): (&String, u32)| Node {
+            name: name.clone(),
+            partition: partitions
+                .iter()
+                .position(|replicas| replicas.contains(&NodeId(id))),
+            suggested: suggested_role(name),
+            role: None,
+            epoch: None,
+            changes: Vec::new(),
+        };
+        Self {
+            nodes: Arc::new(names.iter().zip(0..).map(node).collect()),
+            reports_leaders: false,
+        }
+    }
+
+    /// Looks at a running replica after an event. Asking for its `role` is slow, so that is avoided where possible.
+    pub(super) fn observe(
+        &mut self,
+        id: NodeId,
+        at: Instant,
+        leads: Option<Leading>,
+        role: &dyn Fn() -> Role,
+    ) {
+        self.reports_leaders |= leads.is_some();
+        let node = &self.nodes[id.index()];
+        let role = match node.role {
+            _ if leads.is_some_and(|leads| leads.epoch.is_some()) => Role::Leader,
+            Some(Role::Leader) if leads.is_some() => return,
+            Some(Role::Follower) if self.reports_leaders && leads.is_none() => return,
+            Some(role) if role == Role::Replica || node.suggested.is_none() => return,
+            _ => role(),
+        };
+        let epoch = leads.map_or(node.epoch, |leads| leads.epoch);
+        if (node.role, node.epoch) != (Some(role), epoch) {
+            let nodes = Arc::make_mut(&mut self.nodes);
+            let node = &mut nodes[id.index()];
+            (node.role, node.epoch) = (Some(role), epoch);
+            let partition = node.partition;
+            relabel(nodes, partition, at);
+        }
+    }
+
+    /// Labels the replicas that a witness mentions. Checkers can't, because they see only the history.
+    pub(super) fn apply(&self, witness: &mut Witness, history: &History) {
+        for node in self
+            .nodes
+            .iter()
+            .filter(|node| node.changes.iter().any(|change| change.label != node.name))
+        {
+            for line in std::iter::once(&mut witness.summary).chain(&mut witness.story) {
+                let Some(start) = first_mention(line, &node.name) else {
+                    continue;
+                };
+                let operation = witness
+                    .operations
+                    .iter()
+                    .map(|&id| history.operation(id))
+                    .find(|operation| {
+                        operation.completed.as_ref().is_some_and(|completed| {
+                            completed.replica.as_deref() == Some(&node.name)
+                                && line.ends_with(&format!(" at {}", completed.at))
+                        })
+                    });
+                let label = operation.and_then(|operation| self.answered_by(operation));
+                line.replace_range(
+                    start..start + node.name.len(),
+                    label.unwrap_or(node.label(witness.at)),
+                );
+            }
+        }
+    }
+
+    fn find(&self, name: &str) -> Option<&Node> {
+        self.nodes.iter().find(|node| node.name == name)
+    }
+}
+
+impl Node {
+    fn label(&self, at: Instant) -> &str {
+        self.changes_until(at)
+            .last()
+            .map_or(&self.name, |change| &change.label)
+    }
+
+    fn changes_until(&self, at: Instant) -> &[Change] {
+        &self.changes[..self.changes.partition_point(|change| change.at <= at)]
+    }
+}
+
+/// Updates the labels of a partition in which a replica has changed its role.
+fn relabel(nodes: &mut [Node], partition: Option<usize>, at: Instant) {
+    let replicas = || nodes.iter().filter(|node| node.partition == partition);
+    // While a cluster starts up, nobody has a role yet, and the names mislead nobody.
+    if !replicas().any(|node| !node.changes.is_empty() || node.role.is_some_and(Role::takes_writes))
+    {
+        return;
+    }
+    let latest_epoch = replicas().filter_map(|node| node.epoch).max();
+    for node in nodes.iter_mut().filter(|node| node.partition == partition) {
+        let Some(role) = node.role else {
+            continue;
+        };
+        let is_deposed = role == Role::Leader && node.epoch < latest_epoch;
+        let is_current = node
+            .changes
+            .last()
+            .is_some_and(|last| (last.role, last.is_deposed) == (role, is_deposed));
+        let has_yet_to_join = role == Role::Spare && node.changes.is_empty();
+        if !is_current && !has_yet_to_join {
+            let label = if is_deposed {
+                label_when_deposed(&node.name)
+            } else {
+                label_in_role(&node.name, role)
+            };
+            node.changes.push(Change {
+                at,
+                role,
+                is_deposed,
+                label,
+            });
+        }
+    }
+}
+
+/// Where a line of a story first names a replica. The same word can also be a key, part of a value, or a noun ("a single
+/// leader"), so only the positions in which checkers put replicas count.
+fn first_mention(line: &str, name: &str) -> Option<usize> {
+    const LEADS_IN: [&str; 7] = ["  ", "; ", " at ", " by ", " and ", " which ", " later "];
+    line.match_indices(name)
+        .map(|(start, _)| start)
+        .find(|&start| {
+            let (before, after) = (&line[..start], &line[start + name.len()..]);
+            let after = after.strip_prefix(['.', ',', ':']).unwrap_or(after);
+            let quotes = before
+                .replace("\\\\", "")
+                .replace("\\\"", "")
+                .matches('"')
+                .count();
+            (before.is_empty() || LEADS_IN.iter().any(|words| before.ends_with(words)))
+                && (after.is_empty() || after.starts_with(' '))
+                && quotes.is_multiple_of(2)
+        })
+}
