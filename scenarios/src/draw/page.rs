@@ -1,10 +1,12 @@
-//! A finished picture: shapes as data, and the SVG document that holds them with a style sheet.
+//! A finished picture: shapes as data, and the SVG document that holds them.
+//!
+//! Every shape carries its look in plain attributes, which all renderers understand. Classes only say what a shape means.
 
 use std::fmt::Write;
 
 use super::canvas::{Anchor, Area, Canvas, Piece, Point, Shape, readable};
 use super::picture::{MARGIN, WIDE};
-use super::style::{Look, Theme, look, sheet, timeline_sheet};
+use super::style::{DEFAULT_FONT_SIZE, Look, Paint, Pen, Theme, adaptive_sheet, look};
 
 /// A picture that is yet to be written as SVG, or painted.
 #[derive(Clone, Debug, PartialEq)]
@@ -16,10 +18,6 @@ pub struct Picture {
     pieces: Vec<Piece>,
     is_timeline: bool,
 }
-
-/// How lanes that go on beyond a timeline fade out.
-const TAIL: &str = "<defs><linearGradient id=\"sbd-tail\"><stop class=\"tail-0\" offset=\"0\"/><stop class=\"tail-1\" \
-                    offset=\"1\"/></linearGradient></defs>\n";
 
 /// What is behind everything else.
 const PAPER: &str = "paper";
@@ -77,22 +75,31 @@ impl Picture {
     pub fn svg(&self, theme: Theme) -> String {
         let mut shapes = String::new();
         for piece in &self.pieces {
-            write_piece(&mut shapes, piece);
+            write_piece(&mut shapes, piece, theme);
         }
-        let (definitions, sheet) = match self.is_timeline {
-            true => (TAIL, timeline_sheet(theme)),
-            false => ("", sheet(theme)),
+        let definitions = if self.is_timeline {
+            tail_gradient(theme)
+        } else {
+            String::new()
         };
+        let (class, sheet) = match theme {
+            Theme::Auto => (
+                " class=\"sbd\"",
+                format!("<style>\n{}\n</style>\n", adaptive_sheet()),
+            ),
+            Theme::Light | Theme::Dark => ("", String::new()),
+        };
+        let paper = attributes(PAPER, &look(PAPER, theme));
         // An empty line would end a timeline within Markdown.
         while self.is_timeline && shapes.contains("\n\n") {
             shapes = shapes.replace("\n\n", "\n");
         }
         let height = self.height;
         format!(
-            "<svg xmlns=\"http://www.w3.org/2000/svg\" class=\"sbd\" viewBox=\"0 0 {WIDE:.0} {height:.0}\" role=\"img\" \
-             font-family=\"system-ui, 'Segoe UI', Roboto, 'Helvetica Neue', 'DejaVu Sans', sans-serif\" font-size=\"12\">\n\
-             <title>{}</title>\n<desc>{}</desc>\n<style>\n{sheet}\n</style>\n{definitions}\
-             <rect class=\"{PAPER}\" width=\"{WIDE:.0}\" height=\"{height:.0}\" rx=\"{PAPER_RADIUS}\"/>\n{shapes}</svg>\n",
+            "<svg xmlns=\"http://www.w3.org/2000/svg\"{class} viewBox=\"0 0 {WIDE:.0} {height:.0}\" role=\"img\" \
+             font-family=\"system-ui, 'Segoe UI', Roboto, 'Helvetica Neue', 'DejaVu Sans', sans-serif\" font-size=\"{DEFAULT_FONT_SIZE}\">\n\
+             <title>{}</title>\n<desc>{}</desc>\n{sheet}{definitions}\
+             <rect {paper} width=\"{WIDE:.0}\" height=\"{height:.0}\" rx=\"{PAPER_RADIUS}\"/>\n{shapes}</svg>\n",
             escape(&self.title),
             escape(&self.description),
         )
@@ -108,19 +115,21 @@ pub(super) fn heading(canvas: &mut Canvas, title: &str, words: &str) {
 }
 
 // Writing to a string can't fail.
-fn write_piece(out: &mut String, piece: &Piece) {
+fn write_piece(out: &mut String, piece: &Piece, theme: Theme) {
     let _ = match piece {
         Piece::Group(words) => write!(out, "<g><title>{}</title>", escape(words)),
         Piece::GroupEnd => out.write_str("</g>\n"),
         Piece::LineEnd => out.write_str("\n"),
-        Piece::Shape { class, shape } => write_shape(out, class, shape),
+        Piece::Shape { class, shape } => write_shape(out, class, shape, theme),
     };
 }
 
-fn write_shape(out: &mut String, class: &str, shape: &Shape) -> std::fmt::Result {
+fn write_shape(out: &mut String, class: &str, shape: &Shape, theme: Theme) -> std::fmt::Result {
+    let look = look(class, theme);
+    let style = attributes(class, &look);
     match shape {
         Shape::Area { area, radius } => {
-            write!(out, "<rect class=\"{class}\" {}", sides(area))?;
+            write!(out, "<rect {style} {}", sides(area))?;
             if *radius > 0.0 {
                 write!(out, " rx=\"{}\"", number(*radius))?;
             }
@@ -130,22 +139,23 @@ fn write_shape(out: &mut String, class: &str, shape: &Shape) -> std::fmt::Result
             let sides = sides(area);
             write!(
                 out,
-                "<rect class=\"{class}\" fill=\"url(#sbd-tail)\" {sides}/>"
+                "<rect class=\"{class}\" fill=\"url(#{})\" {sides}/>",
+                tail_id(theme)
             )
         }
         Shape::Disc { at, radius } => write!(
             out,
-            "<circle class=\"{class}\" cx=\"{}\" cy=\"{}\" r=\"{}\"/>",
+            "<circle {style} cx=\"{}\" cy=\"{}\" r=\"{}\"/>",
             number(at.x),
             number(at.y),
             number(*radius)
         ),
         Shape::Lines(lines) => {
             let path: String = lines.iter().map(|points| path_of(points)).collect();
-            write!(out, "<path class=\"{class}\" d=\"{path}\"/>")
+            write!(out, "<path {style} d=\"{path}\"/>")
         }
         Shape::Polygon(points) => {
-            write!(out, "<path class=\"{class}\" d=\"{}z\"/>", path_of(points))
+            write!(out, "<path {style} d=\"{}z\"/>", path_of(points))
         }
         Shape::Text { at, anchor, words } => {
             let anchor = match anchor {
@@ -153,15 +163,90 @@ fn write_shape(out: &mut String, class: &str, shape: &Shape) -> std::fmt::Result
                 Anchor::Middle => " text-anchor=\"middle\"",
                 Anchor::End => " text-anchor=\"end\"",
             };
-            write!(
-                out,
-                "<text class=\"{class}\" x=\"{}\" y=\"{}\"{anchor}>{}</text>",
+            let text = format!(
+                "x=\"{}\" y=\"{}\"{anchor}>{}</text>",
                 number(at.x),
                 number(at.y),
                 escape(words)
-            )
+            );
+            // A halo is a copy of the text behind it, because not every renderer knows `paint-order`.
+            if let Some(pen) = look.stroke.filter(|_| look.has_halo) {
+                let (stroke, font) = (stroke(pen), font(&look));
+                write!(
+                    out,
+                    "<text aria-hidden=\"true\" fill=\"none\"{stroke} stroke-linejoin=\"round\"{font} {text}"
+                )?;
+            }
+            write!(out, "<text {style} {text}")
         }
     }
+}
+
+/// The gradient with which an operation of unknown outcome fades out on a timeline.
+fn tail_gradient(theme: Theme) -> String {
+    let stops = [0, 1].map(|offset| {
+        let paint = look(&format!("tail-{offset}"), theme)
+            .fill
+            .expect("a stop has a colour");
+        format!(
+            "<stop offset=\"{offset}\" stop-color=\"{}\" stop-opacity=\"{}\"/>",
+            hex(paint),
+            paint.opacity
+        )
+    });
+    format!(
+        "<defs><linearGradient id=\"{}\">{}</linearGradient></defs>\n",
+        tail_id(theme),
+        stops.concat()
+    )
+}
+
+/// Pictures on one page share their identifiers, so each theme needs its own.
+fn tail_id(theme: Theme) -> &'static str {
+    match theme {
+        Theme::Auto => "sbd-tail",
+        Theme::Light => "sbd-tail-light",
+        Theme::Dark => "sbd-tail-dark",
+    }
+}
+
+/// The attributes of a shape, without its halo.
+fn attributes(class: &str, look: &Look) -> String {
+    let fill = look.fill.map_or("none".to_owned(), hex);
+    let mut text = format!("class=\"{class}\" fill=\"{fill}\"");
+    if let Some(paint) = look.fill.filter(|paint| paint.opacity < 1.0) {
+        let _ = write!(text, " fill-opacity=\"{}\"", paint.opacity);
+    }
+    text.extend(look.stroke.filter(|_| !look.has_halo).map(stroke));
+    text + &font(look)
+}
+
+fn stroke(pen: Pen) -> String {
+    let mut text = format!(
+        " stroke=\"{}\" stroke-width=\"{}\"",
+        hex(pen.paint),
+        pen.width
+    );
+    if let Some((dash, gap)) = pen.dashes {
+        let _ = write!(text, " stroke-dasharray=\"{dash} {gap}\"");
+    }
+    text
+}
+
+fn font(look: &Look) -> String {
+    let mut text = String::new();
+    if look.font_size != DEFAULT_FONT_SIZE {
+        let _ = write!(text, " font-size=\"{}\"", look.font_size);
+    }
+    if look.is_bold {
+        text.push_str(" font-weight=\"bold\"");
+    }
+    text
+}
+
+fn hex(paint: Paint) -> String {
+    let [red, green, blue] = paint.rgb;
+    format!("#{red:02x}{green:02x}{blue:02x}")
 }
 
 fn sides(area: &Area) -> String {

@@ -8,8 +8,7 @@ use std::fmt::Write;
 /// Which page a picture is for.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Theme {
-    /// The reader's: the SVG asks the page, so that it reads on light and dark ones. Renderers that know no style sheets
-    /// with variables can't show it.
+    /// The reader's: light, with a style sheet that makes it dark in a browser that shows a dark page.
     #[default]
     Auto,
     /// A light page.
@@ -18,11 +17,13 @@ pub enum Theme {
     Dark,
 }
 
+pub(super) const DEFAULT_FONT_SIZE: f64 = 12.0;
+
 /// A colour by its name: on light pages, on dark pages.
 const COLOURS: [(&str, &str, &str); 18] = [
     ("ground", "#ffffff", "#14171d"),
     ("text", "#1f2430", "#e3e7ee"),
-    ("muted", "#5f6b7d", "#9aa5b5"),
+    ("muted", "#556072", "#9aa5b5"),
     ("lane", "#b4bcc8", "#4d5566"),
     ("grid", "#e8ebf0", "#252a33"),
     ("other", "#68727f", "#a3acba"),
@@ -35,7 +36,7 @@ const COLOURS: [(&str, &str, &str); 18] = [
     ("info-edge", "#a8700f", "#e2b351"),
     ("fail", "#e6e8ec", "#2b313b"),
     ("fail-edge", "#667085", "#98a2b3"),
-    ("fault", "#c26a08", "#f2a641"),
+    ("fault", "#964f00", "#f2a641"),
     ("down", "#7c8696", "#838d9d"),
     ("work", "#8fa3bd", "#5d728f"),
 ];
@@ -68,9 +69,8 @@ use Says::{
 /// What a selector applies to, and what it says. A later rule counts for more than an earlier one.
 type Rule = (&'static str, &'static [Says]);
 
-/// Of all pictures. What they say of texts is what looks begin with.
-const RULES: [Rule; 40] = [
-    ("text", &[Fill("text"), Size(12.0)]),
+/// Of all pictures.
+const RULES: [Rule; 39] = [
     (".halo", &[Halo(3.5)]),
     (".paper", &[Fill("ground")]),
     (".h1", &[Size(17.0), Bold]),
@@ -198,7 +198,7 @@ pub(super) fn look(classes: &str, theme: Theme) -> Look {
         fill: Some(paint("text")),
         stroke: None,
         has_halo: false,
-        font_size: 12.0,
+        font_size: DEFAULT_FONT_SIZE,
         is_bold: false,
     };
     let (mut edge, mut width, mut dashes) = (None, 1.0, None);
@@ -245,98 +245,26 @@ fn rgb(name: &str, theme: Theme) -> [u8; 3] {
     [1, 3, 5].map(|at| u8::from_str_radix(&hex[at..at + 2], 16).expect("two digits"))
 }
 
-/// Rules as a style sheet has them, with `$name` for a colour. Each is kept to the picture, since a page may hold several.
-fn css(rules: &[Rule]) -> String {
-    let rule = |(selector, says): &Rule| {
-        let says: Vec<String> = says.iter().map(declaration).collect();
-        format!(".sbd {selector}{{{}}}", says.join(";"))
-    };
-    rules.iter().map(rule).collect()
-}
-
-fn declaration(says: &Says) -> String {
-    /// Without the zero before a point.
-    fn short(value: f64) -> String {
-        let text = value.to_string();
-        match text.strip_prefix("0.") {
-            Some(decimals) => format!(".{decimals}"),
-            None => text,
-        }
-    }
-    match *says {
-        Fill(name) => format!("fill:${name}"),
-        FillOpacity(opacity) => format!("fill-opacity:{}", short(opacity)),
-        NoFill => "fill:none".to_owned(),
-        Stroke(name) => format!("stroke:${name}"),
-        Width(width) => format!("stroke-width:{}", short(width)),
-        Dashes(long, gap) => format!("stroke-dasharray:{} {}", short(long), short(gap)),
-        Solid => "stroke-dasharray:none".to_owned(),
-        Halo(width) => format!(
-            "paint-order:stroke;stroke:$ground;stroke-width:{}px;stroke-linejoin:round",
-            short(width)
-        ),
-        Size(size) => format!("font-size:{}px", short(size)),
-        Bold => "font-weight:bold".to_owned(),
-        Stop(name) => format!("stop-color:${name}"),
-        StopOpacity(opacity) => format!("stop-opacity:{}", short(opacity)),
-    }
-}
-
-/// The style sheet of a theme.
-pub(super) fn sheet(theme: Theme) -> String {
-    sheet_of(&css(&RULES), theme)
-}
-
-/// The style sheet of a timeline.
-pub(super) fn timeline_sheet(theme: Theme) -> String {
-    sheet_of(&(css(&RULES) + &css(&TIMELINE_RULES)), theme)
-}
-
-fn sheet_of(rules: &str, theme: Theme) -> String {
-    match theme {
-        Theme::Light => resolved(rules, |(_, light, _)| light),
-        Theme::Dark => resolved(rules, |(_, _, dark)| dark),
-        Theme::Auto => {
-            let (light, dark) = (
-                variables(|(_, light, _)| light),
-                variables(|(_, _, dark)| dark),
+/// The style sheet of [`Theme::Auto`]. It replaces the light colours of the attributes with the page's. Renderers that lack CSS
+/// variables would paint those black, so they are used only inside `@supports`, which such renderers skip.
+pub(super) fn adaptive_sheet() -> String {
+    let (mut light, mut dark, mut rules) = (String::new(), String::new(), String::new());
+    // Writing to a string can't fail.
+    for (name, on_light, on_dark) in COLOURS {
+        let _ = write!(light, "--sbd-{name}:{on_light};");
+        let _ = write!(dark, "--sbd-{name}:{on_dark};");
+        for property in ["fill", "stroke", "stop-color"] {
+            let _ = write!(
+                rules,
+                ".sbd [{property}='{on_light}']{{{property}:var(--sbd-{name})}}"
             );
-            let mut rules = rules.to_owned();
-            for (name, _, _) in longest_first() {
-                rules = rules.replace(&format!("${name}"), &format!("var(--sbd-{name})"));
-            }
-            // The last two lines are for pages of a book, whose reader chooses a theme whatever the system says.
-            format!(
-                ".sbd{{{light}}}\n@media (prefers-color-scheme:dark){{.sbd{{{dark}}}}}\n\
-                 .light .sbd,.rust .sbd{{{light}}}\n.coal .sbd,.navy .sbd,.ayu .sbd{{{dark}}}\n{rules}"
-            )
         }
     }
-}
-
-type Colour = (&'static str, &'static str, &'static str);
-
-fn resolved(rules: &str, of: impl Fn(Colour) -> &'static str) -> String {
-    longest_first()
-        .into_iter()
-        .fold(rules.to_owned(), |rules, colour| {
-            rules.replace(&format!("${}", colour.0), of(colour))
-        })
-}
-
-/// A name that begins with another has to be replaced before that.
-fn longest_first() -> Vec<Colour> {
-    let mut colours = COLOURS.to_vec();
-    colours.sort_by_key(|(name, _, _)| std::cmp::Reverse(name.len()));
-    colours
-}
-
-fn variables(of: impl Fn(Colour) -> &'static str) -> String {
-    COLOURS.into_iter().fold(String::new(), |mut text, colour| {
-        // Writing to a string can't fail.
-        let _ = write!(text, "--sbd-{}:{};", colour.0, of(colour));
-        text
-    })
+    // The classes are the themes of the book, whose reader chooses one whatever the system prefers.
+    format!(
+        "@supports (--sbd:0){{\n.sbd{{{light}}}\n@media (prefers-color-scheme:dark){{.sbd{{{dark}}}}}\n\
+         .light .sbd,.rust .sbd{{{light}}}\n.coal .sbd,.navy .sbd,.ayu .sbd{{{dark}}}\n{rules}\n}}"
+    )
 }
 
 #[cfg(test)]
@@ -345,16 +273,24 @@ mod tests {
 
     #[test]
     fn every_colour_of_the_rules_is_in_the_list_and_used() {
-        for (name, _, _) in COLOURS {
-            assert!(
-                css(&RULES).contains(&format!("${name}")),
-                "{name} is used nowhere"
-            );
-        }
-        for theme in [Theme::Auto, Theme::Light, Theme::Dark] {
-            assert!(!timeline_sheet(theme).contains('$'), "{theme:?}");
-        }
-        assert!(!sheet(Theme::Light).contains("var("));
+        let used: std::collections::BTreeSet<&str> = RULES
+            .iter()
+            .chain(&TIMELINE_RULES)
+            .flat_map(|rule| rule.1)
+            .filter_map(|says| match says {
+                Fill(name) | Stroke(name) | Stop(name) => Some(*name),
+                _ => None,
+            })
+            .chain(["text"])
+            .collect();
+        assert_eq!(used, COLOURS.map(|colour| colour.0).into());
+    }
+
+    /// The adaptive style sheet recognises a colour by its light value.
+    #[test]
+    fn light_colours_are_distinct() {
+        let distinct = std::collections::BTreeSet::from(COLOURS.map(|colour| colour.1));
+        assert_eq!(distinct.len(), COLOURS.len());
     }
 
     /// The contrast of two colours (Web Content Accessibility Guidelines 2.2, section 1.4.3).
@@ -380,8 +316,8 @@ mod tests {
         let (_, light, dark) = COLOURS[0];
         for (name, on_light, on_dark) in COLOURS {
             let least = match name {
-                "text" | "muted" | "witness" | "set-off" => 4.5,
-                "other" | "ok-edge" | "info-edge" | "fail-edge" | "fault" | "down" => 3.0,
+                "text" | "muted" | "witness" | "set-off" | "fault" => 4.5,
+                "other" | "ok-edge" | "info-edge" | "fail-edge" | "down" => 3.0,
                 _ => continue,
             };
             assert!(contrast(light, on_light) >= least, "{name} on light");

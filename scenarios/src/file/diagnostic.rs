@@ -4,6 +4,7 @@ use std::cell::{Cell, RefCell};
 use std::fmt;
 use std::ops::Range;
 
+use annotate_snippets::renderer::{Ansi256Color, Style};
 use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
 
 use super::reference::descriptions::FieldDoc;
@@ -54,7 +55,10 @@ impl Diagnostic {
 
     /// The same as it prints, with ANSI colours.
     pub fn coloured(&self) -> String {
-        self.render(&Renderer::styled())
+        // The terminal's background is unknown. This colour is legible on both white and black; the usual cyan and blue are not.
+        let bold = Style::new().bold();
+        let error = bold.fg_color(Some(Ansi256Color(163).into()));
+        self.render(&Renderer::plain().error(error).help(bold).line_num(bold))
     }
 
     fn render(&self, renderer: &Renderer) -> String {

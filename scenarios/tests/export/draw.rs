@@ -129,7 +129,7 @@ fn fixed_themes_are_readable_by_renderers_that_know_no_variables() {
     for (theme, ground) in [(Theme::Light, "#ffffff"), (Theme::Dark, "#14171d")] {
         let text = svg(session.as_ref(), Frame::Telling, theme).expect("a picture");
         assert!(!text.contains("var(") && !text.contains("@media"));
-        assert!(text.contains(&format!(".sbd .paper{{fill:{ground}}}")));
+        assert!(text.contains(&format!("class=\"paper\" fill=\"{ground}\"")));
     }
 }
 

@@ -5,6 +5,7 @@ mod bench;
 mod check;
 mod cli;
 mod compare;
+mod contrast;
 mod course;
 mod families;
 mod pictures;
