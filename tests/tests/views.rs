@@ -1,11 +1,11 @@
-//! The shortcuts that make views and steps back fast do not change what is seen.
+//! What views show, and that the shortcuts which make them fast do not change it.
 
-use seedbed_scenarios::catalog;
 use seedbed_scenarios::checkers::Setting;
 use seedbed_scenarios::measures::{StaleReads, each_read};
 use seedbed_scenarios::session::{self, Injection, Keep, Session};
 use seedbed_scenarios::view::Window;
-use seedbed_sim::{Fault, Instant, NodeId, Seed};
+use seedbed_scenarios::{catalog, draw, file};
+use seedbed_sim::{EventId, Fault, Instant, NodeId, Seed};
 
 fn open(name: &str) -> Box<dyn Session> {
     session::open(
@@ -116,4 +116,64 @@ fn stale_reads_found_along_the_way_are_those_of_the_whole_history() {
         }
     }
     assert!(compared > 50, "{compared}");
+}
+
+#[test]
+fn event_lines_follow_the_roles() {
+    let mut run = open("failover/split-brain");
+    run.run_to_end();
+    let mut labels: Vec<String> = (1..=run.event_count())
+        .filter_map(|event| run.event_line(EventId(event)))
+        .filter(|line| line.node == Some(NodeId(0)))
+        .filter_map(|line| Some(line.text.split_once(" sends ")?.0.to_owned()))
+        .collect();
+    labels.dedup();
+    assert_eq!(
+        labels,
+        ["leader", "leader (deposed)", "leader (now a follower)"]
+    );
+}
+
+#[test]
+fn labels_follow_the_places_in_a_chain() {
+    let mut text = catalog::find("chain/head-fails")
+        .expect("a scenario")
+        .text
+        .replace("replicas = 3", "")
+        .replace("replica-1", "head");
+    text.extend(["head", "middle", "tail"].map(|name| format!("[[node]]\nname = \"{name}\"\n")));
+    let scenario = file::parse("chain.toml", &text).unwrap_or_else(|errors| panic!("{errors}"));
+    let mut run = session::open("chain.toml", scenario, Seed(1), Keep::Digest);
+    run.run_to_end();
+    let labels = run.labels();
+    let at =
+        |millis| [0, 1, 2].map(|node| labels.label(NodeId(node), Instant::from_millis(millis)));
+    assert_eq!([at(0), at(400)], [["head", "middle", "tail"]; 2]);
+    assert_eq!(at(1_400)[0], "head (deposed)");
+    assert_eq!(
+        at(2_500),
+        [
+            "head (now the tail)",
+            "middle (now the head)",
+            "tail (now in the middle)"
+        ]
+    );
+}
+
+#[test]
+fn only_the_history_has_the_padding_of_generated_values() {
+    let mut run = open("lag/generated-load");
+    run.run_to_end();
+    assert!(run.history().json_lines().any(|line| line.contains("....")));
+    for shown in [
+        format!("{:?}", run.view(window(2_000))),
+        run.report().to_text(),
+        draw::svg(run.as_ref(), draw::Frame::Telling, draw::Theme::Light).expect("a picture"),
+        draw::timeline::of_run(run.as_ref(), "", None, draw::Theme::Light).expect("a picture"),
+    ] {
+        assert!(
+            shown.contains("user-29") && !shown.contains("..") && !shown.contains("bytes, #"),
+            "{shown}"
+        );
+    }
 }

@@ -9,7 +9,7 @@
 use super::words::{amount, design, finding, range, with};
 use super::{Comparison, Finding, Measure, MeasureReport};
 use crate::measures::grouped;
-use crate::report::text::{line, paragraph_within, section, shorten, width};
+use crate::report::text::{line, measure_title, paragraph_within, section, shorten, width};
 
 /// Lines are at most so wide.
 const COLUMNS: usize = 80;
@@ -32,8 +32,8 @@ pub(super) fn render(comparison: &Comparison) -> String {
     if !same.is_empty() {
         section(&mut out, "The same");
         let words = same.iter().map(|it| match it.designs[0].mean {
-            Some(mean) => format!("{} {}", it.title, amount(it.unit, mean)),
-            None => it.title.clone(),
+            Some(mean) => format!("{} {}", measure_title(&it.title), amount(it.unit, mean)),
+            None => measure_title(&it.title).to_owned(),
         });
         say(&mut out, "", &words.collect::<Vec<_>>().join("; "));
     }
@@ -95,7 +95,7 @@ fn table(out: &mut String, comparison: &Comparison, measures: &[&Measure], besid
 
 /// A measure: as many lines as its title takes, and at least two.
 fn row(out: &mut String, measure: &Measure, columns: &[usize]) {
-    let titles = broken(&measure.title);
+    let titles = broken(measure_title(&measure.title));
     let reports = columns.iter().map(|index| &measure.designs[*index]);
     let first: String = reports
         .clone()
@@ -154,7 +154,7 @@ fn in_short(out: &mut String, comparison: &Comparison) {
         for (wanted, word) in [(Finding::Better, "better: "), (Finding::Worse, "worse:  ")] {
             let found = with(comparison, index, wanted);
             if !found.is_empty() {
-                let titles: Vec<&str> = found.iter().map(|it| it.title.as_str()).collect();
+                let titles: Vec<&str> = found.iter().map(|it| measure_title(&it.title)).collect();
                 say(out, &format!("{first}{word}"), &titles.join("; "));
                 first = "   ".to_owned();
             }

@@ -298,9 +298,14 @@ fn outage(failover: &FailoverReport) -> String {
         failover.outage_ms,
     ) {
         (Some(from), Some(to), Some(took)) if took > 0.0 => {
-            format!("{}: {} to {}; {how}", length(took), clock(from), clock(to))
+            format!(
+                "{} without a leader for writes: {} to {}; {how}",
+                length(took),
+                clock(from),
+                clock(to)
+            )
         }
-        (Some(_), ..) => format!("none, the old leader kept serving; {how}"),
+        (Some(_), ..) => format!("no time without a leader: the old one kept serving; {how}"),
         _ => format!("not over: the new leader never acknowledged anything; {how}"),
     }
 }
@@ -309,11 +314,18 @@ fn lost(failover: &FailoverReport) -> String {
     let (Some(from), Some(window)) = (failover.lost_from_ms, failover.loss_window_ms) else {
         return "no acknowledged update".to_owned();
     };
+    // A deposed leader can go on acknowledging updates after the outage has begun.
+    let before_outage =
+        failover.outage_ms > Some(0.0) && failover.lost_to_ms <= failover.outage_from_ms;
+    let window = match failover.lost_to_ms {
+        _ if before_outage => format!(", {} before the outage", length(window)),
+        Some(last) if last > from => format!(", the last at {}", clock(last)),
+        _ => String::new(),
+    };
     format!(
-        "{}, the first at {}, {} before the outage",
+        "{}, the first at {}{window}",
         plural(failover.lost, "acknowledged update"),
-        clock(from),
-        length(window)
+        clock(from)
     )
 }
 

@@ -11,10 +11,14 @@
 //!                      └──► to_text            the detailed text at 100 columns
 //! ```
 //!
+//! A [`ChangedRun`] adds to a report what a change of settings cured or broke.
+//!
 //! Latencies count from when the workload *meant* an operation to begin, so that a client that waits for a slow answer
 //! does not hide how long the next one would have waited (Gil Tene's "coordinated omission"). They are gathered in a
 //! histogram of three significant digits; acknowledged operations only.
 
+mod change;
+mod expectations;
 mod facts;
 mod latency;
 mod leaders;
@@ -26,6 +30,7 @@ mod storage;
 mod tests;
 pub(crate) mod text;
 
+pub use change::ChangedRun;
 pub use facts::{CommitFacts, ExpectationFact, FaultFact, RunFacts, WriteWait};
 pub use latency::Latency;
 pub use leaders::{CommitReport, FailoverReport, ParkedReport, VacancyReport, WaitReport};
@@ -328,20 +333,20 @@ impl Report {
     /// The short report, wrapped at `width` columns: one story for each anomaly, a line for each verdict, the tables that
     /// explain them, and the expectations. Only the replay command can be wider, so that it can be pasted.
     pub fn to_short_text(&self, width: usize) -> String {
-        short::render(self, width).into_text()
+        short::render(self, width, None).into_text()
     }
 
     /// The report with every story and every table, wrapped at `width` columns.
     pub fn to_detailed_text(&self, width: usize) -> String {
-        text::render(self, width).into_text()
+        text::render(self, width, None).into_text()
     }
 
     /// One part of the detailed report with its heading, such as `Verdicts`, or the short report's `What happened`, wrapped at
     /// `width` columns. Returns `None` if no part has this title.
     pub fn part_text(&self, title: &str, width: usize) -> Option<String> {
-        text::render(self, width)
+        text::render(self, width, None)
             .part(title)
-            .or_else(|| short::render(self, width).part(title))
+            .or_else(|| short::render(self, width, None).part(title))
     }
 }
 
@@ -432,12 +437,17 @@ impl FaultReport {
 
 /// The command that shows a seed of a scenario, ready to paste into a shell.
 pub fn replay_command(scenario: &str, seed: u64) -> String {
+    format!("seedbed explore {} --seed {seed}", shell_word(scenario))
+}
+
+/// The text as one word of a shell command, quoted if necessary.
+pub fn shell_word(text: &str) -> String {
     let is_plain = |c: char| c.is_alphanumeric() || "/._-+=:@%,".contains(c);
-    let scenario = match !scenario.is_empty() && scenario.chars().all(is_plain) {
-        true => scenario.to_owned(),
-        false => format!("'{}'", scenario.replace('\'', "'\\''")),
-    };
-    format!("seedbed explore {scenario} --seed {seed}")
+    if !text.is_empty() && text.chars().all(is_plain) {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', "'\\''"))
+    }
 }
 
 fn value(operation: &Operation) -> Option<String> {

@@ -2,7 +2,7 @@
 
 use super::page::Page;
 use super::text::{self, plural};
-use super::{Report, VerdictReport, leaders, replay_command, sections};
+use super::{ChangedRun, Report, VerdictReport, expectations, leaders, replay_command, sections};
 use crate::bounds::{self, Measured};
 
 /// A nemesis injects dozens of faults; the detailed report lists them all.
@@ -20,10 +20,13 @@ enum Table {
     Storage,
 }
 
-pub(super) fn render(report: &Report, columns: usize) -> Page {
+pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun>) -> Page {
     let mut page = Page::new(columns);
     let out = &mut page;
     out.heading(&report.title, "=");
+    if let Some(change) = change {
+        change.render_effects(out);
+    }
     what_happened(out, report);
     text::verdicts(out, report);
     text::faults(out, report, FAULTS_SHOWN);
@@ -42,10 +45,13 @@ pub(super) fn render(report: &Report, columns: usize) -> Page {
         }
     }
     text::warnings(out, report);
-    text::expectations(out, report);
+    expectations::render(out, report, change);
     text::identity(out, report);
     // A command that is broken across lines can't be pasted.
-    let replay = replay_command(&report.scenario, report.seed);
+    let replay = change.map_or_else(
+        || replay_command(&report.scenario, report.seed),
+        |change| change.replay.clone(),
+    );
     out.line(&format!("{}{replay}", text::label("replay")));
     out.paragraph(&text::label("full report"), "add --details");
     page

@@ -6,7 +6,9 @@ use seedbed_protocols::inspect::Role;
 use seedbed_sim::{Instant, Span};
 
 use super::page::{Column, Page, Row};
-use super::{Latency, Report, StorageReport, VerdictReport, leaders, sections};
+use super::{
+    ChangedRun, Latency, Report, StorageReport, VerdictReport, expectations, leaders, sections,
+};
 use crate::history::without_padding;
 use crate::measures::grouped;
 use crate::session::labels::label_in_role;
@@ -14,10 +16,30 @@ use crate::session::labels::label_in_role;
 /// The width of a report for which no width is given.
 pub(crate) const COLUMNS: usize = 100;
 
-pub(super) fn render(report: &Report, columns: usize) -> Page {
+// A run with a failover has two kinds of outage, and either can occur without the other. Text that gives one gives both.
+pub(crate) const FAILOVER_OUTAGES: &str = "failover outages (no leader could acknowledge writes)";
+pub(crate) const CLIENT_OUTAGES: &str = "client outages (clients tried and none was served)";
+
+/// What text calls a measure of a sweep or a comparison. The titles in JSON do not say which kind of outage they mean.
+pub(crate) fn measure_title(title: &str) -> &str {
+    match title {
+        "outages" => "client outages",
+        "outages together" => "total client outage",
+        "longest outage" => "longest client outage",
+        "outage of a failover" => "failover outage",
+        "loss window of one" => "failover loss window",
+        other => other,
+    }
+}
+
+pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun>) -> Page {
     let mut out = Page::new(columns);
     head(&mut out, report);
     summary(&mut out, report);
+    if let Some(change) = change {
+        out.line(&format!("{}{}", label("replay"), change.replay));
+        change.render_effects(&mut out);
+    }
     nemeses(&mut out, report);
     faults(&mut out, report, usize::MAX);
     verdicts(&mut out, report);
@@ -33,7 +55,7 @@ pub(super) fn render(report: &Report, columns: usize) -> Page {
     divergence(&mut out, report);
     storage(&mut out, report);
     warnings(&mut out, report);
-    expectations(&mut out, report);
+    expectations::render(&mut out, report, change);
     sections::render(&mut out, &report.sections);
     out
 }
@@ -250,16 +272,11 @@ pub(super) fn measures(out: &mut Page, report: &Report) {
         ),
     };
     let availability = report.availability;
-    let outages = match availability.outages {
-        0 => "none".to_owned(),
-        1 => format!("one, {}", Span::from_nanos(availability.unavailable_ns)),
-        n => format!(
-            "{}, {} in total, the longest {}",
-            grouped(n),
-            Span::from_nanos(availability.unavailable_ns),
-            Span::from_nanos(availability.longest_outage_ns)
-        ),
-    };
+    let outages = outages_in_words(
+        availability.outages,
+        availability.unavailable_ns,
+        availability.longest_outage_ns,
+    );
     let unmeasured = ["execute", "create", "add", "append", "insert", "enqueue"];
     let mut functions = report.latencies.iter().map(|it| it.f.as_str());
     let lost = match report.loss {
@@ -277,7 +294,27 @@ pub(super) fn measures(out: &mut Page, report: &Report) {
             plural(loss.acknowledged, "acknowledged update")
         ),
     };
-    let mut told = vec![("stale", stale), ("outages", outages), ("lost", lost)];
+    let mut told = vec![("stale", stale)];
+    if report.failovers.is_empty() {
+        told.push(("outages", outages));
+    } else {
+        told.push((
+            "outages",
+            format!("{FAILOVER_OUTAGES}: {}", failover_outages(report)),
+        ));
+        told.push(("", format!("{CLIENT_OUTAGES}: {outages}")));
+    }
+    told.push(("lost", lost));
+    let dropped: u64 = report.failovers.iter().map(|failover| failover.lost).sum();
+    if report.loss.is_some_and(|loss| loss.lost < dropped) {
+        told.push((
+            "",
+            format!(
+                "failovers dropped {}; an update that was overwritten later does not count here",
+                grouped(dropped)
+            ),
+        ));
+    }
     if let Some(apart) = &report.apart {
         let text = match apart.times {
             0 => "replicas always agreed".to_owned(),
@@ -292,6 +329,37 @@ pub(super) fn measures(out: &mut Page, report: &Report) {
     }
     for (name, text) in told {
         out.paragraph(&format!("{name:<9}"), &text);
+    }
+}
+
+fn failover_outages(report: &Report) -> String {
+    let lengths: Vec<u64> = report
+        .failovers
+        .iter()
+        .filter_map(|it| it.outage_ms.map(nanos))
+        .filter(|length| *length > 0)
+        .collect();
+    let ended = outages_in_words(
+        lengths.len() as u64,
+        lengths.iter().sum(),
+        lengths.iter().copied().max().unwrap_or(0),
+    );
+    match report.failovers.last().and_then(|last| last.outage_ms) {
+        Some(_) => ended,
+        None if lengths.is_empty() => "one that never ended".to_owned(),
+        None => format!("{ended}, and one that never ended"),
+    }
+}
+
+fn outages_in_words(count: u64, total_nanos: u64, longest_nanos: u64) -> String {
+    let [total, longest] = [total_nanos, longest_nanos].map(Span::from_nanos);
+    match count {
+        0 => "none".to_owned(),
+        1 => format!("one, {total}"),
+        _ => format!(
+            "{}, {total} in total, the longest {longest}",
+            grouped(count)
+        ),
     }
 }
 
@@ -390,36 +458,6 @@ pub(super) fn warnings(out: &mut Page, report: &Report) {
     for warning in &report.warnings {
         out.paragraph("- ", warning);
     }
-}
-
-pub(super) fn expectations(out: &mut Page, report: &Report) {
-    if report.expectations.is_empty() {
-        return;
-    }
-    out.section("Expectations");
-    for expectation in &report.expectations {
-        let mark = match expectation.met {
-            Some(true) => "met         ",
-            Some(false) => "NOT MET     ",
-            None => "NOT JUDGED  ",
-        };
-        let text = match &expectation.measured {
-            Some(measured) => format!("{}; it is {measured}", expectation.expect),
-            None if expectation.found.is_empty() || expectation.met == Some(true) => {
-                expectation.expect.clone()
-            }
-            None => format!("{}; found: {}", expectation.expect, expectation.found),
-        };
-        out.paragraph(mark, &text);
-    }
-    out.line("");
-    let status = report.exit_status();
-    let words = if report.expectations_hold() {
-        "The run did what the scenario expects"
-    } else {
-        "The run did not do what the scenario expects"
-    };
-    out.paragraph("", &format!("{words} (exit status {status})."));
 }
 
 pub(crate) fn section(out: &mut String, title: &str) {

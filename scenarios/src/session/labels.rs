@@ -32,6 +32,7 @@ struct Node {
     suggested: Option<Role>,
     /// As last seen. A node that is down keeps its role.
     role: Option<Role>,
+    role_since: Instant,
     /// The last epoch in which it led.
     epoch: Option<u64>,
     changes: Vec<Change>,
@@ -65,11 +66,11 @@ pub(crate) fn label_in_role(name: &str, role: Role) -> String {
     )
 }
 
-/// What to call a leader after another has taken over, until it takes on a new role.
+/// What to call a leader, head or tail after another has taken over, until it takes on a new role.
 pub(crate) fn label_when_deposed(name: &str) -> String {
     match suggested_role(name) {
-        Some(Role::Leader) => format!("{name} (deposed)"),
-        Some(_) => format!("{name} (deposed as leader)"),
+        Some(Role::Follower) => format!("{name} (deposed as leader)"),
+        Some(_) => format!("{name} (deposed)"),
         None => name.to_owned(),
     }
 }
@@ -143,6 +144,7 @@ impl NodeLabels {
                 .position(|replicas| replicas.contains(&NodeId(id))),
             suggested: suggested_role(name),
             role: None,
+            role_since: Instant::ZERO,
             epoch: None,
             changes: Vec::new(),
         };
@@ -174,6 +176,7 @@ impl NodeLabels {
             let nodes = Arc::make_mut(&mut self.nodes);
             let node = &mut nodes[id.index()];
             (node.role, node.epoch) = (Some(role), epoch);
+            node.role_since = at;
             let partition = node.partition;
             relabel(nodes, partition, at);
         }
@@ -234,12 +237,23 @@ fn relabel(nodes: &mut [Node], partition: Option<usize>, at: Instant) {
     {
         return;
     }
+    let [latest_head, latest_tail] = [Role::Head, Role::Tail].map(|role| {
+        replicas()
+            .filter(|node| node.role == Some(role))
+            .map(|node| node.role_since)
+            .max()
+    });
     let latest_epoch = replicas().filter_map(|node| node.epoch).max();
     for node in nodes.iter_mut().filter(|node| node.partition == partition) {
         let Some(role) = node.role else {
             continue;
         };
-        let is_deposed = role == Role::Leader && node.epoch < latest_epoch;
+        let is_deposed = match role {
+            Role::Leader => node.epoch < latest_epoch,
+            Role::Head => Some(node.role_since) < latest_head,
+            Role::Tail => Some(node.role_since) < latest_tail,
+            _ => false,
+        };
         let is_current = node
             .changes
             .last()

@@ -311,7 +311,7 @@ impl<P: Hosted> Session for Run<P> {
     }
 
     fn evidence(&self) -> Option<&dyn Evidence> {
-        Some(&self.core)
+        Some(&*self.core)
     }
 
     fn operations(&self) -> Vec<Operation> {

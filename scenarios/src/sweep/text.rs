@@ -4,7 +4,10 @@ use seedbed_sim::Span;
 
 use super::{Rate, Shortest, SpreadRow, Summary, Until, replay_command};
 use crate::measures::grouped;
-use crate::report::text::{COLUMNS, line, pad, paragraph, section, shorten, width};
+use crate::report::text::{
+    CLIENT_OUTAGES, COLUMNS, FAILOVER_OUTAGES, line, measure_title, pad, paragraph, section,
+    shorten, width,
+};
 
 pub(super) fn render(summary: &Summary) -> String {
     let mut out = String::new();
@@ -66,21 +69,42 @@ fn head(out: &mut String, summary: &Summary) {
             "lost",
             part(totals.lost, totals.acknowledged, "acknowledged updates"),
         ),
-        (
-            "outages",
-            match totals.outages {
-                0 => "none".to_owned(),
-                n => format!(
-                    "{}, together {}",
-                    grouped(n),
-                    Span::from_nanos(totals.unavailable_ns)
-                ),
-            },
-        ),
     ];
     line(out, "");
     for (name, value) in &rows {
         paragraph(out, &format!("{name:<14}"), value);
+    }
+    outages(out, summary);
+}
+
+fn outages(out: &mut String, summary: &Summary) {
+    let of_clients = match summary.totals.outages {
+        0 => "none".to_owned(),
+        count => format!(
+            "{}, together {}",
+            grouped(count),
+            Span::from_nanos(summary.totals.unavailable_ns)
+        ),
+    };
+    let label = pad("outages", 14);
+    match summary
+        .spreads
+        .iter()
+        .find(|row| measure_title(&row.measure) == "failover outage")
+    {
+        None => paragraph(out, &label, &of_clients),
+        Some(row) => {
+            paragraph(
+                out,
+                &label,
+                &format!("{FAILOVER_OUTAGES}: up to {}", Span::from_nanos(row.max)),
+            );
+            paragraph(
+                out,
+                &pad("", 14),
+                &format!("{CLIENT_OUTAGES}: {of_clients}"),
+            );
+        }
     }
 }
 
@@ -146,7 +170,19 @@ fn expectations(out: &mut String, summary: &Summary) {
                 interval(&row.unmet)
             ),
         };
-        paragraph(out, "", &format!("{}: {unmet}", row.expect));
+        let held = row
+            .expect
+            .strip_suffix(" is violated")
+            .and_then(|check| summary.verdicts.iter().find(|it| it.check == check))
+            .map_or(0, |verdict| verdict.held);
+        let remark = match held {
+            0 => String::new(),
+            held => format!(
+                "; the guarantee held in {}, but the scenario expects a violation",
+                grouped(held)
+            ),
+        };
+        paragraph(out, "", &format!("{}: {unmet}{remark}", row.expect));
     }
 }
 
@@ -155,7 +191,12 @@ fn spreads(out: &mut String, summary: &Summary) {
         out,
         "Spread over runs: in half of them at most p50, and so on",
     );
-    let column = names(summary.spreads.iter().map(|row| row.measure.as_str()));
+    let column = names(
+        summary
+            .spreads
+            .iter()
+            .map(|row| measure_title(&row.measure)),
+    );
     line(
         out,
         &format!(
@@ -169,7 +210,11 @@ fn spreads(out: &mut String, summary: &Summary) {
         ),
     );
     for row in &summary.spreads {
-        let mut text = format!("{}{:>10}", pad(&row.measure, column), grouped(row.runs));
+        let mut text = format!(
+            "{}{:>10}",
+            pad(measure_title(&row.measure), column),
+            grouped(row.runs)
+        );
         for value in [row.p50, row.p90, row.p99, row.max] {
             text.push_str(&format!("{:>15}", quantity(row, value)));
         }

@@ -32,6 +32,7 @@ const EXAMPLES: &str = "Examples:
 
 const RUN_EXAMPLES: &str = "Examples:
   seedbed run ddia/5-3
+  seedbed run ddia/5-3 --set routing=leader
   seedbed run ddia/5-3 --details --width 72
   seedbed run ddia/5-3 --seed 7 --format json
   seedbed run my.toml --trace run.jsonl
@@ -125,6 +126,9 @@ pub enum Command {
         /// Which seed
         #[command(flatten)]
         seed: Seed,
+        /// Change a setting, and report what that cured or broke; can be repeated
+        #[arg(long = "set", value_name = "PATH=VALUE")]
+        settings: Vec<String>,
         /// The output format
         #[arg(long, value_enum, default_value_t)]
         format: Format,

@@ -28,6 +28,7 @@ pub const TABLE: &str = "Exit status:
   0  success: the scenario's expectations are met (at every seed of a sweep), or the history
      satisfies the guarantee
   1  run, sweep, merge: an expectation is not met, or one seed gave two different runs
+     run --set: a guarantee that is expected to hold is violated, or one can't be judged
      compare: a run aborted
      shrink: the check is not violated, or nothing smaller was found in time
      check: the history violates the guarantee

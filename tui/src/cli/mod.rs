@@ -9,6 +9,7 @@ pub mod exit;
 pub mod output;
 pub mod predict;
 mod progress;
+mod run_settings;
 mod shrink;
 pub mod source;
 pub mod store;
@@ -47,6 +48,7 @@ pub use draw::diagram;
 use arguments::{Arguments, Command, Enough, Format, ReportLayout, TraceFormat};
 use exit::Exit;
 use output::{OutputFile, is_closed_pipe, print, print_as, print_exactly, print_file};
+use run_settings::Configured;
 use source::Source;
 
 /// The whole program.
@@ -120,6 +122,7 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
         Some(Command::Run {
             which,
             seed,
+            settings,
             format,
             layout,
             trace,
@@ -138,7 +141,7 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
                 .map(|path| OutputFile::new(&path, force))
                 .transpose()?
                 .map(|file| (file, trace_format));
-            let source = Source::find(&which.scenario)?;
+            let source = Configured::load(&Source::find(&which.scenario)?, settings)?;
             if check_determinism && !is_the_same_twice(&source, seed.seed)? {
                 return Ok(Exit::NotAsExpected);
             }
@@ -267,10 +270,10 @@ fn list(format: Format) -> anyhow::Result<Exit> {
 }
 
 /// Runs it twice, and tells how the runs differ where they do.
-fn is_the_same_twice(source: &Source, seed: u64) -> anyhow::Result<bool> {
-    crash::watch(&source.name(), seed);
-    let scenario = source.load()?;
-    let open = || session::open(&source.name(), scenario.clone(), Seed(seed), Keep::Digest);
+fn is_the_same_twice(source: &Configured, seed: u64) -> anyhow::Result<bool> {
+    crash::watch(&source.name, seed);
+    let scenario = &source.scenario;
+    let open = || session::open(&source.name, scenario.clone(), Seed(seed), Keep::Digest);
     match determinism::check(open(), open()) {
         Ok(_) => Ok(true),
         Err(difference) => {
@@ -281,7 +284,7 @@ fn is_the_same_twice(source: &Source, seed: u64) -> anyhow::Result<bool> {
 }
 
 fn report(
-    source: &Source,
+    source: &Configured,
     seed: u64,
     format: Format,
     layout: ReportLayout,
@@ -292,8 +295,8 @@ fn report(
         Some(_) => Keep::Everything,
         None => Keep::Digest,
     };
-    crash::watch(&source.name(), seed);
-    let mut session = session::open(&source.name(), source.load()?, Seed(seed), keep);
+    crash::watch(&source.name, seed);
+    let mut session = session::open(&source.name, source.scenario.clone(), Seed(seed), keep);
     session.run_to_end();
     let report = session.report();
     if let Some((file, format)) = trace {
@@ -308,17 +311,7 @@ fn report(
                 .try_for_each(|line| writeln!(out, "{line}"))
         })?;
     }
-    let width = layout.width.unwrap_or_else(output::width);
-    let answer = match format {
-        Format::Text if layout.details => report.to_detailed_text(width),
-        Format::Text => report.to_short_text(width),
-        Format::Json => report.to_json() + "\n",
-    };
-    print_as(format, &answer)?;
-    Ok(match report.expectations_hold() {
-        true => Exit::Done,
-        false => Exit::NotAsExpected,
-    })
+    source.print(report, format, layout)
 }
 
 fn explore(which: Option<(&str, u64)>) -> anyhow::Result<Exit> {

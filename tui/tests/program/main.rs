@@ -14,3 +14,4 @@ mod store;
 mod store_kills;
 mod sweep;
 mod text;
+mod wording;

@@ -42,7 +42,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
             .max()
             .unwrap_or_default();
         return Ok(Ruling::undecided(format!(
-            "no bound was given; the longest outage took {longest}, and {} operations were not served",
+            "no bound was given; the longest client outage took {longest}, and {} operations were not served",
             judge.failed.len()
         )));
     }

@@ -150,7 +150,7 @@ fn without_a_bound_it_says_what_there_was() {
     let told = judged(&outage(), Terms::default(), &[]);
     assert_eq!(
         why(&told),
-        "no bound was given; the longest outage took 5 ms, and 3 operations were not served"
+        "no bound was given; the longest client outage took 5 ms, and 3 operations were not served"
     );
     let nobody = judged(&Sketch::new(), longest(1), &[]);
     assert_eq!(why(&nobody), "there were no requests");

@@ -1,0 +1,116 @@
+//! A run with changed settings, compared with the unchanged scenario at the same seed.
+
+use serde::Serialize;
+
+use super::expectations::Outcome;
+use super::page::Page;
+use super::{Report, replay_command, shell_word, short, text};
+use crate::bounds;
+
+/// The report of a run with changed settings. Its JSON is that of [`Report`] with four more fields.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+pub struct ChangedRun {
+    /// The changed run.
+    #[serde(flatten)]
+    pub report: Report,
+    /// The assignments, such as `routing=leader`.
+    pub settings: Vec<String>,
+    /// Guarantees that are violated without the change and hold with it.
+    pub cured: Vec<String>,
+    /// Guarantees that hold without the change and are violated with it.
+    pub broken: Vec<String>,
+    /// The command that opens the changed run in the lab.
+    pub replay: String,
+    #[serde(skip)]
+    still_violated: Vec<String>,
+}
+
+impl ChangedRun {
+    /// Compares the `report` of a run with `settings` to that of the `original` run.
+    pub fn new(original: &Report, report: Report, settings: &[String]) -> Self {
+        let guarantees = |held: bool, holds: bool| {
+            report
+                .verdicts
+                .iter()
+                .filter(|verdict| verdict.holds == Some(holds))
+                .filter(|verdict| {
+                    original
+                        .verdicts
+                        .iter()
+                        .any(|it| it.check == verdict.check && it.holds == Some(held))
+                })
+                .map(|verdict| verdict.check.clone())
+                .collect()
+        };
+        Self {
+            settings: settings.to_vec(),
+            cured: guarantees(false, true),
+            broken: guarantees(true, false),
+            still_violated: guarantees(false, false),
+            replay: settings.iter().fold(
+                replay_command(&report.scenario, report.seed),
+                |command, setting| format!("{command} --set {}", shell_word(setting)),
+            ),
+            report,
+        }
+    }
+
+    /// Whether the run reached its end and every guarantee that the file expects to hold does. Expected violations and bounds
+    /// on measures describe the original settings, so they do not count.
+    pub fn succeeded(&self) -> bool {
+        self.report
+            .expectations
+            .iter()
+            .all(|expectation| match expectation.outcome() {
+                Outcome::Failed => false,
+                // An expectation on a measure begins with the measure's name.
+                Outcome::NotJudged => expectation
+                    .expect
+                    .split(' ')
+                    .next()
+                    .and_then(bounds::find)
+                    .is_some(),
+                _ => true,
+            })
+    }
+
+    /// Like [`Report::to_json`].
+    pub fn to_json(&self) -> String {
+        serde_json::to_string(self).expect("a report holds only numbers, strings and lists")
+    }
+
+    /// Like [`Report::to_short_text`], starting with what the change did.
+    pub fn to_short_text(&self, width: usize) -> String {
+        short::render(&self.report, width, Some(self)).into_text()
+    }
+
+    /// Like [`Report::to_detailed_text`], with what the change did.
+    pub fn to_detailed_text(&self, width: usize) -> String {
+        text::render(&self.report, width, Some(self)).into_text()
+    }
+
+    pub(super) fn render_effects(&self, out: &mut Page) {
+        out.section("What the change did at this seed");
+        for (label, items) in [
+            ("set", &self.settings),
+            ("cured", &self.cured),
+            ("BROKE", &self.broken),
+            ("not cured", &self.still_violated),
+        ] {
+            if !items.is_empty() {
+                out.paragraph(&text::label(label), &items.join(", "));
+            }
+        }
+        if self.cured.is_empty() && self.broken.is_empty() {
+            out.paragraph("", "It cured no violation and broke no guarantee.");
+        }
+    }
+
+    pub(super) fn conclusion(&self) -> &'static str {
+        if self.succeeded() {
+            "With this change, every guarantee that is expected to hold does (exit status 0)."
+        } else {
+            "With this change, a guarantee is violated unexpectedly or can't be judged (exit status 1)."
+        }
+    }
+}

@@ -1,0 +1,107 @@
+//! The part of a report that compares the run with what its file expects.
+//!
+//! Many scenarios expect a violation. For them "met" means that something is broken and "not met" that it is fixed, so each line
+//! says what became of the guarantee itself.
+
+use super::page::Page;
+use super::text::pad;
+use super::{ChangedRun, ExpectationReport, Report};
+
+/// What became of an expectation.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Outcome<'a> {
+    Met,
+    /// This guarantee is violated, as expected.
+    Reproduced(&'a str),
+    /// This guarantee holds, although a violation is expected.
+    Cured(&'a str),
+    /// A measure is outside its expected bounds.
+    OutOfBounds,
+    Failed,
+    NotJudged,
+}
+
+impl ExpectationReport {
+    pub(super) fn outcome(&self) -> Outcome<'_> {
+        match (self.met, self.expect.strip_suffix(" is violated")) {
+            (None, _) => Outcome::NotJudged,
+            (Some(true), Some(guarantee)) => Outcome::Reproduced(guarantee),
+            (Some(false), Some(guarantee)) => Outcome::Cured(guarantee),
+            (Some(true), None) => Outcome::Met,
+            (Some(false), None) if self.measured.is_some() => Outcome::OutOfBounds,
+            (Some(false), None) => Outcome::Failed,
+        }
+    }
+
+    fn with_finding(&self) -> String {
+        match &self.measured {
+            Some(measured) => format!("{}; it is {measured}", self.expect),
+            None if self.found.is_empty() || self.met == Some(true) => self.expect.clone(),
+            None => format!("{}; found: {}", self.expect, self.found),
+        }
+    }
+}
+
+pub(super) fn render(out: &mut Page, report: &Report, change: Option<&ChangedRun>) {
+    if report.expectations.is_empty() {
+        return;
+    }
+    out.section("Expectations");
+    for expectation in &report.expectations {
+        let (mark, text) = match expectation.outcome() {
+            Outcome::Reproduced(guarantee) => (
+                "met",
+                format!("{guarantee} is violated: an anomaly, shown on purpose"),
+            ),
+            Outcome::Cured(guarantee) => (
+                "holds",
+                format!("{guarantee}: the expected violation did not occur"),
+            ),
+            Outcome::Met => ("met", expectation.with_finding()),
+            Outcome::OutOfBounds if change.is_some() => ("differs", expectation.with_finding()),
+            Outcome::OutOfBounds | Outcome::Failed => ("NOT MET", expectation.with_finding()),
+            Outcome::NotJudged => ("NOT JUDGED", expectation.with_finding()),
+        };
+        out.paragraph(&pad(mark, 12), &text);
+    }
+    out.line("");
+    match change {
+        Some(change) => out.paragraph("", change.conclusion()),
+        None => conclusion(out, report),
+    }
+}
+
+fn conclusion(out: &mut Page, report: &Report) {
+    let cured: Vec<&str> = report
+        .expectations
+        .iter()
+        .filter_map(|expectation| match expectation.outcome() {
+            Outcome::Cured(guarantee) => Some(guarantee),
+            _ => None,
+        })
+        .collect();
+    let did = if report.expectations_hold() {
+        "did"
+    } else {
+        "did not do"
+    };
+    out.paragraph(
+        "",
+        &format!(
+            "The run {did} what the scenario expects (exit status {}).",
+            report.exit_status()
+        ),
+    );
+    if !cured.is_empty() {
+        let (hold, tables) = if cured.len() == 1 {
+            ("holds", "its [[expect]] table")
+        } else {
+            ("hold", "their [[expect]] tables")
+        };
+        out.paragraph("", &format!(
+            "{} {hold} in this run, but the file still expects a violation. If you meant to remove the anomaly, set \
+             verdict = \"holds\" in {tables}.",
+            cured.join(" and ")
+        ));
+    }
+}

@@ -1,0 +1,83 @@
+//! `seedbed run --set`: runs a scenario with changed settings, and says what the change cured or broke.
+
+use seedbed_scenarios::file::Scenario;
+use seedbed_scenarios::file::edit::{self, EditError};
+use seedbed_scenarios::report::{ChangedRun, Report};
+use seedbed_scenarios::session::{self, Keep};
+use seedbed_sim::Seed;
+
+use super::arguments::{Format, ReportLayout};
+use super::exit::Exit;
+use super::output::{self, print_as};
+use super::source::Source;
+
+/// A scenario with the settings of the command line applied.
+pub(super) struct Configured {
+    pub(super) name: String,
+    pub(super) scenario: Scenario,
+    /// The scenario as its file has it; `None` if there are no settings.
+    original: Option<Scenario>,
+    settings: Vec<String>,
+}
+
+impl Configured {
+    /// Reads the source only once, because it may be a pipe.
+    pub(super) fn load(source: &Source, settings: Vec<String>) -> anyhow::Result<Self> {
+        let (name, (text, original)) = (source.name(), source.read()?);
+        let (scenario, original) = if settings.is_empty() {
+            (original, None)
+        } else {
+            match edit::apply(&name, &text, &settings) {
+                Ok((_, changed)) => (changed, Some(original)),
+                // These errors print their own positions.
+                Err(EditError::Invalid(errors)) => return Err(errors.into()),
+                Err(other) => return Err(other.into()),
+            }
+        };
+        Ok(Self {
+            name,
+            scenario,
+            original,
+            settings,
+        })
+    }
+
+    /// Prints the report of its run. With settings, it first runs the original scenario for comparison.
+    pub(super) fn print(
+        &self,
+        report: Report,
+        format: Format,
+        layout: ReportLayout,
+    ) -> anyhow::Result<Exit> {
+        let width = layout.width.unwrap_or_else(output::width);
+        let (text, succeeded) = if let Some(original) = &self.original {
+            let original = session::open(
+                &self.name,
+                original.clone(),
+                Seed(report.seed),
+                Keep::Digest,
+            )
+            .outcome();
+            let run = ChangedRun::new(&original, report, &self.settings);
+            let text = match format {
+                Format::Text if layout.details => run.to_detailed_text(width),
+                Format::Text => run.to_short_text(width),
+                Format::Json => run.to_json() + "\n",
+            };
+            (text, run.succeeded())
+        } else {
+            let text = match format {
+                Format::Text if layout.details => report.to_detailed_text(width),
+                Format::Text => report.to_short_text(width),
+                Format::Json => report.to_json() + "\n",
+            };
+            (text, report.expectations_hold())
+        };
+        print_as(format, &text)?;
+        Ok(if succeeded {
+            Exit::Done
+        } else {
+            Exit::NotAsExpected
+        })
+    }
+}

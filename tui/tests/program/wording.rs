@@ -1,0 +1,203 @@
+//! Reports that must not mislead: cured anomalies, outages, roles and generated values.
+
+use serde_json::json;
+
+use crate::bench::{Bench, text};
+
+/// Asserts that the output contains each phrase, wherever its lines break.
+#[track_caller]
+fn says(output: &str, phrases: &[&str]) {
+    let joined = output.split_whitespace().collect::<Vec<_>>().join(" ");
+    for phrase in phrases {
+        assert!(joined.contains(phrase), "{phrase}\n{output}");
+    }
+}
+
+#[test]
+fn a_cured_file_says_that_its_expectation_is_out_of_date() {
+    let bench = Bench::new();
+    says(
+        &bench.prints("run ddia/5-3"),
+        &["read-your-writes is violated: an anomaly"],
+    );
+    let cured = bench.prints("show ddia/5-3 --set routing=leader");
+    bench.put("my.toml", &cured);
+    let report = text(&bench.ends("run my.toml", 1).stdout);
+    says(
+        &report,
+        &[
+            "holds read-your-writes: the expected",
+            "still expects a violation",
+            "set verdict = \"holds\"",
+        ],
+    );
+    assert!(!report.contains("NOT MET"), "{report}");
+    says(
+        &text(&bench.ends("sweep my.toml --seeds 1..4", 1).stdout),
+        &["the guarantee held in 3"],
+    );
+    bench.put("my.toml", &cured.replace("\"violated\"", "\"holds\""));
+    bench.prints("run my.toml");
+}
+
+#[test]
+fn run_with_settings_says_what_they_cured_or_broke() {
+    let bench = Bench::new();
+    let command = [
+        "run",
+        "ddia/5-3",
+        "--set",
+        "routing=leader",
+        "--set",
+        "title=\"it's cured\"",
+    ];
+    for flag in ["--details", "--check-determinism"] {
+        says(
+            &bench.prints(&[&command[..], &[flag]].concat()),
+            &[
+                "cured read-your-writes-in-real-time, read-your-writes",
+                "(exit status 0)",
+                r#"seedbed explore ddia/5-3 --seed 1 --set routing=leader --set 'title="it'\''s cured"'"#,
+            ],
+        );
+    }
+    says(
+        &bench.prints("run ddia/5-3 --set cluster.engine=lsm"),
+        &["not cured read-your-writes", "cured no violation"],
+    );
+
+    let cured = bench.prints("show ddia/5-3 --set routing=leader");
+    bench.put("my.toml", &cured.replace("\"violated\"", "\"holds\""));
+    let breaks = ["run", "my.toml", "--set", "routing=any-follower"];
+    says(
+        &text(&bench.ends(&breaks, 1).stdout),
+        &["BROKE read-your-writes", "(exit status 1)"],
+    );
+    let (answer, status) = bench.answer(&breaks);
+    assert_eq!(
+        (status, &answer["cured"], &answer["broken"][1]),
+        (1, &json!([]), &json!("read-your-writes"))
+    );
+    assert_eq!(
+        answer["digest"],
+        bench.answer(&["run", "ddia/5-3"]).0["digest"]
+    );
+}
+
+#[test]
+fn a_bound_that_describes_the_anomaly_does_not_fail_its_cure() {
+    let report = Bench::new().prints("run failover/parked-writes --set acknowledgement=majority");
+    says(
+        &report,
+        &[
+            "cured durability",
+            "differs failover-writes-lost is 2; it is 0",
+        ],
+    );
+}
+
+#[test]
+fn a_bad_setting_is_refused_before_anything_is_written() {
+    let bench = Bench::new();
+    for (setting, hint) in [
+        ("routing=leeder", "leader"),
+        ("ruoting=leader", "routing"),
+        ("routing", "="),
+    ] {
+        says(
+            &bench.refuses(&["run", "ddia/5-3", "--history", "h.jsonl", "--set", setting]),
+            &[hint],
+        );
+    }
+    assert!(bench.files().is_empty());
+}
+
+#[test]
+fn reports_of_one_run_agree_on_both_kinds_of_outage() {
+    let bench = Bench::new();
+    let clients = "client outages (clients tried and none was served): none";
+    says(
+        &bench.prints("run failover/stale-standby --details"),
+        &[
+            "outage 2.069 s without a leader",
+            "acknowledge writes): one, 2.069 s",
+            clients,
+        ],
+    );
+    says(
+        &bench.prints("sweep failover/stale-standby --seeds 1..2"),
+        &["acknowledge writes): up to 2.069 s", clients],
+    );
+    says(
+        &bench.prints("run failover/parked-writes"),
+        &["lost 2 acknowledged", "lost 1 of 4", "failovers dropped 2"],
+    );
+}
+
+#[test]
+fn stories_give_the_role_of_the_moment_and_files_keep_the_names() {
+    let bench = Bench::new();
+    // A key and a value that read like the replica.
+    let scenario = bench
+        .prints("show failover/split-brain")
+        .replace("\"price\"", "\"leader\"")
+        .replace("\"11\"", "\"x at leader y\"");
+    bench.put("my.toml", &scenario);
+    let report = bench.prints("run my.toml --trace t.jsonl --history h.jsonl");
+    assert_eq!(report, bench.prints("run my.toml"));
+    says(
+        &report,
+        &[
+            "follower-1 (now the leader) acknowledges",
+            "writes leader = \"x at leader y\"; leader (deposed) acknowledges",
+            "leader (now a follower) holds leader = \"12\"",
+            "follower-1 (now the leader) takes over from leader (deposed)",
+        ],
+    );
+    assert!(!report.contains("before the outage"), "{report}");
+    for file in ["t.jsonl", "h.jsonl"] {
+        assert!(!bench.get(file).contains("(now ") && !bench.get(file).contains("(deposed"));
+    }
+    says(
+        &bench.prints("draw my.toml --from 790ms --to 820ms"),
+        &["to follower-1 (now the leader)"],
+    );
+    says(
+        &bench.prints("run failover/lost-writes"),
+        &["; leader acknowledges"],
+    );
+}
+
+#[test]
+fn values_are_shown_without_padding_but_never_look_equal() {
+    let bench = Bench::of(&["check"]);
+    let long = "x".repeat(40);
+    for (old, new, shown) in [
+        ("shop-1........", "shop-2........", "\"shop-1\""),
+        ("wait...", "wait", "\"wait...\""),
+        ("order-17...", "order-17", "\"order-17...\""),
+        ("shop-1........", "shop-1......", "\"shop-1\" (14 bytes, #"),
+        ("shop-1........", "shop-1", "\"shop-1\" (14 bytes, #"),
+        (&format!("{long}a"), &format!("{long}b"), "\"…xxxxxxxxxxa\""),
+    ] {
+        let events = [("write", old), ("write", new), ("read", old)].map(|(f, value)| {
+            ["invoke", "ok"]
+                .map(|kind| {
+                    format!(
+                        "{}\n",
+                        json!({"process": 0, "type": kind, "f": f, "key": "k", "value": value})
+                    )
+                })
+                .concat()
+        });
+        bench.put("h.jsonl", &events.concat());
+        for guarantee in ["linearizable", "read-your-writes", "causal"] {
+            let report = text(&bench.ends(&["h.jsonl", "--guarantee", guarantee], 1).stdout);
+            says(&report, &[&format!("gets {shown}")]);
+            assert!(
+                old.len() > 28 || report.contains('#') == shown.contains('#'),
+                "{report}"
+            );
+        }
+    }
+}
