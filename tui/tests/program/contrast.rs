@@ -118,7 +118,7 @@ fn darkened(svg: &str) -> String {
 #[test]
 fn every_kind_of_picture_is_legible_without_its_style_sheet() {
     let bench = Bench::new();
-    bench.prints("store db --engine lsm put a 1");
+    bench.prints("store --dir db --engine lsm put a 1");
     let mut found = illegible(&bench.prints("picture ddia/5-3 --at 30ms"));
     for command in [
         "draw ddia/5-3 --out",
@@ -129,7 +129,7 @@ fn every_kind_of_picture_is_legible_without_its_style_sheet() {
         "draw failover/split-brain --versions price --out",
         "compare ddia/5-3 --set routing=any-follower,leader --seeds 1..9 --svg",
         "predict --n 3 --all --write-latency 2ms --ack-latency 1ms --samples 1000 --svg",
-        "store db inspect --svg",
+        "store --dir db inspect --svg",
     ] {
         bench.prints(&format!("{command} out.svg --force"));
         let svg = bench.get("out.svg");
