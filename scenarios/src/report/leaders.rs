@@ -3,17 +3,16 @@
 use std::fmt::Write as _;
 
 use hdrhistogram::Histogram;
-use seedbed_protocols::inspect::Role;
 use seedbed_sim::{Instant, Span};
 use serde::Serialize;
 
 use super::latency::{empty, micros};
 use super::page::{Column, Page, Row};
+use super::roles::{NamedRole, label_in_role, label_when_deposed};
 use super::text::{micros_in_millis, nanos, pad, plural};
 use super::{CommitFacts, Report, WriteWait};
 use crate::failovers::{Failover, Recoverable, Vacancy};
 use crate::history::{Value, without_padding};
-use crate::session::labels::{label_in_role, label_when_deposed};
 
 /// How many parked updates the report for people names, of each failover.
 const PARKED_SHOWN: usize = 5;
@@ -250,7 +249,7 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
             true => format!("{leader} leads again"),
             false => format!(
                 "{} takes over from {}",
-                label_in_role(leader, Role::Leader),
+                label_in_role(leader, NamedRole::Leader),
                 label_when_deposed(before)
             ),
         };
@@ -265,7 +264,7 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
             out.paragraph("  two leaders  ", &words);
         }
         if let Some(mode) = &failover.mode {
-            let words = format!("{} {mode}", label_in_role(leader, Role::Leader));
+            let words = format!("{} {mode}", label_in_role(leader, NamedRole::Leader));
             out.paragraph("  from then on ", &words);
         }
     }
@@ -340,7 +339,7 @@ fn parked(failover: &FailoverReport) -> String {
                 let _ = write!(
                     words,
                     ", at {}: ",
-                    label_in_role(&update.replica, Role::Follower)
+                    label_in_role(&update.replica, NamedRole::Follower)
                 );
             }
         }

@@ -23,6 +23,7 @@ mod facts;
 mod latency;
 mod leaders;
 mod page;
+pub(crate) mod roles;
 mod sections;
 mod short;
 mod storage;

@@ -2,16 +2,15 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_protocols::inspect::Role;
 use seedbed_sim::{Instant, Span};
 
 use super::page::{Column, Page, Row};
+use super::roles::{NamedRole, label_in_role};
 use super::{
     ChangedRun, Latency, Report, StorageReport, VerdictReport, expectations, leaders, sections,
 };
 use crate::history::without_padding;
 use crate::measures::grouped;
-use crate::session::labels::label_in_role;
 
 /// The width of a report for which no width is given.
 pub(crate) const COLUMNS: usize = 100;
@@ -247,7 +246,7 @@ pub(super) fn lag(out: &mut Page, report: &Report) {
             name: if report.failovers.is_empty() {
                 name
             } else {
-                label_in_role(&name, Role::Follower)
+                label_in_role(&name, NamedRole::Follower)
             },
             cells: vec![entries, plural(lag.bytes_max, "byte"), millis(lag.ms_max)],
         }

@@ -498,7 +498,9 @@ impl<P: Hosted> Core<P> {
             let labelled = self
                 .labels
                 .all(self.world.now())
-                .map(|labels| P::tell(&note, &labels));
+                .map(|labels| P::tell(&note, &labels))
+                // Some notes state the role themselves.
+                .map(|text| text.replace(" (now the leader), the leader", ", the leader"));
             if let Some(labelled) = labelled.filter(|labelled| *labelled != text) {
                 self.labelled_notes.push((event, labelled.into()));
             }

@@ -15,6 +15,7 @@ use crate::checkers::story::{object, the_update};
 use crate::file::model::Scenario;
 use crate::history::{Function, Operation, Value};
 use crate::measures;
+use crate::report::roles::label_when_deposed;
 use crate::trace::{TraceEvent, What};
 use crate::view::{AnomalyView, IncidentKind, IncidentView};
 
@@ -96,7 +97,8 @@ impl Collector<'_> {
             moment,
             &format!(
                 "{} took over, but {} went on serving clients as leader",
-                new.leader, old.leader
+                new.leader,
+                label_when_deposed(&old.leader)
             ),
         );
     }

@@ -15,6 +15,7 @@ use seedbed_sim::{Instant, NodeId};
 
 use crate::checkers::Witness;
 use crate::history::{History, Operation};
+use crate::report::roles::{NamedRole, label_in_role, label_when_deposed, suggested_role};
 
 /// The label of each node at each moment of a run so far. Cheap to clone and to query.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -29,7 +30,7 @@ struct Node {
     name: String,
     /// `None` for clients and services.
     partition: Option<usize>,
-    suggested: Option<Role>,
+    suggested: Option<NamedRole>,
     /// As last seen. A node that is down keeps its role.
     role: Option<Role>,
     role_since: Instant,
@@ -44,49 +45,6 @@ struct Change {
     label: String,
     role: Role,
     is_deposed: bool,
-}
-
-/// What to call a replica that has `role`: its name, followed by the role if the name suggests another one.
-pub(crate) fn label_in_role(name: &str, role: Role) -> String {
-    let remark = match (suggested_role(name), role) {
-        (suggested, _) if suggested.is_none_or(|suggested| suggested == role) => None,
-        (_, Role::Replica | Role::Client | Role::Service)
-        | (Some(Role::Leader), Role::Head)
-        | (Some(Role::Follower), Role::Middle | Role::Tail) => None,
-        (_, Role::Leader) => Some("the leader"),
-        (_, Role::Follower) => Some("a follower"),
-        (_, Role::Head) => Some("the head"),
-        (_, Role::Middle) => Some("in the middle"),
-        (_, Role::Tail) => Some("the tail"),
-        (_, Role::Spare) => Some("a spare"),
-    };
-    remark.map_or_else(
-        || name.to_owned(),
-        |remark| format!("{name} (now {remark})"),
-    )
-}
-
-/// What to call a leader, head or tail after another has taken over, until it takes on a new role.
-pub(crate) fn label_when_deposed(name: &str) -> String {
-    match suggested_role(name) {
-        Some(Role::Follower) => format!("{name} (deposed as leader)"),
-        Some(_) => format!("{name} (deposed)"),
-        None => name.to_owned(),
-    }
-}
-
-fn suggested_role(name: &str) -> Option<Role> {
-    name.to_ascii_lowercase()
-        .split(|c: char| !c.is_alphabetic())
-        .find_map(|word| match word {
-            "leader" | "primary" | "master" => Some(Role::Leader),
-            "follower" | "secondary" | "standby" | "backup" => Some(Role::Follower),
-            "head" => Some(Role::Head),
-            "middle" => Some(Role::Middle),
-            "tail" => Some(Role::Tail),
-            "spare" => Some(Role::Spare),
-            _ => None,
-        })
 }
 
 impl NodeLabels {
@@ -121,6 +79,32 @@ impl NodeLabels {
                     .rfind(|change| change.role.takes_writes())
             });
         Some(as_leader.map_or_else(|| self.label_of(name, completed.at), |change| &change.label))
+    }
+
+    /// Labels the first mention of each replica in a finished sentence about the moment `at`.
+    pub(crate) fn annotate(&self, mut sentence: String, at: Instant) -> String {
+        const LEADS_IN: [&str; 7] = [
+            " from ",
+            " to ",
+            " on ",
+            " but ",
+            " after ",
+            " reached ",
+            " reaches ",
+        ];
+        const SAYS_ROLE: [&str; 4] = [" (", " became ", " becomes ", " took over"];
+        for node in self.nodes.iter().filter(|node| node.label(at) != node.name) {
+            if let Some(start) = first_mention(&sentence, &node.name, &LEADS_IN) {
+                let end = start + node.name.len();
+                if !SAYS_ROLE
+                    .iter()
+                    .any(|words| sentence[end..].starts_with(words))
+                {
+                    sentence.replace_range(start..end, node.label(at));
+                }
+            }
+        }
+        sentence
     }
 
     /// The labels of all nodes in order; `None` if they are just the names.
@@ -190,7 +174,7 @@ impl NodeLabels {
             .filter(|node| node.changes.iter().any(|change| change.label != node.name))
         {
             for line in std::iter::once(&mut witness.summary).chain(&mut witness.story) {
-                let Some(start) = first_mention(line, &node.name) else {
+                let Some(start) = first_mention(line, &node.name, &[]) else {
                     continue;
                 };
                 let operation = witness
@@ -263,7 +247,8 @@ fn relabel(nodes: &mut [Node], partition: Option<usize>, at: Instant) {
             let label = if is_deposed {
                 label_when_deposed(&node.name)
             } else {
-                label_in_role(&node.name, role)
+                named(role)
+                    .map_or_else(|| node.name.clone(), |role| label_in_role(&node.name, role))
             };
             node.changes.push(Change {
                 at,
@@ -275,9 +260,21 @@ fn relabel(nodes: &mut [Node], partition: Option<usize>, at: Instant) {
     }
 }
 
+fn named(role: Role) -> Option<NamedRole> {
+    Some(match role {
+        Role::Leader => NamedRole::Leader,
+        Role::Follower => NamedRole::Follower,
+        Role::Head => NamedRole::Head,
+        Role::Middle => NamedRole::Middle,
+        Role::Tail => NamedRole::Tail,
+        Role::Spare => NamedRole::Spare,
+        Role::Replica | Role::Client | Role::Service => return None,
+    })
+}
+
 /// Where a line of a story first names a replica. The same word can also be a key, part of a value, or a noun ("a single
-/// leader"), so only the positions in which checkers put replicas count.
-fn first_mention(line: &str, name: &str) -> Option<usize> {
+/// leader"), so only the positions in which checkers put replicas count, and those after `more_leads_in`.
+fn first_mention(line: &str, name: &str, more_leads_in: &[&str]) -> Option<usize> {
     const LEADS_IN: [&str; 7] = ["  ", "; ", " at ", " by ", " and ", " which ", " later "];
     line.match_indices(name)
         .map(|(start, _)| start)
@@ -289,7 +286,11 @@ fn first_mention(line: &str, name: &str) -> Option<usize> {
                 .replace("\\\"", "")
                 .matches('"')
                 .count();
-            (before.is_empty() || LEADS_IN.iter().any(|words| before.ends_with(words)))
+            (before.is_empty()
+                || LEADS_IN
+                    .iter()
+                    .chain(more_leads_in)
+                    .any(|words| before.ends_with(words)))
                 && (after.is_empty() || after.starts_with(' '))
                 && quotes.is_multiple_of(2)
         })

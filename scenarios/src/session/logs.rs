@@ -7,12 +7,12 @@ use seedbed_protocols::inspect::{LogStatus, ParkedWrite, Role, Stretch};
 use seedbed_sim::{Disk, Instant, NodeId, NodeState};
 
 use super::core::Core;
-use super::labels::label_in_role;
 use super::plan::Plan;
 use super::protocol::Hosted;
 use super::view_cache::{DiskVersion, ViewCache};
 use crate::failovers::{self, Failover, Parked, Reign};
 use crate::history::without_padding;
+use crate::report::roles::{NamedRole, label_in_role};
 use crate::view::{
     BarsView, FactView, MarkView, PartKind, PartView, PlacesView, ReignView, RowView, SectionView,
 };
@@ -163,7 +163,7 @@ fn compare_with_leader(logs: &mut [ReplicaLog], leader: Option<&str>) {
     let Some(leader) = logs.iter().find(leads).cloned() else {
         return;
     };
-    let label = label_in_role(&leader.name, Role::Leader);
+    let label = label_in_role(&leader.name, NamedRole::Leader);
     for log in logs {
         log.astray = astray(&log.status.holds, &leader.status.holds);
         log.leader.clone_from(&label);

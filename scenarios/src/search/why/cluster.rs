@@ -5,6 +5,7 @@ use seedbed_sim::{Fault, Instant, NodeId};
 use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{Propagation, delivery_behind, is_clock_fault, stops};
 use crate::checkers::story::{quote_or_nothing, the_update};
+use crate::history::without_padding;
 use crate::session::evidence::{KeyHistory, Succession, shows};
 use crate::trace::{TraceEvent, What};
 
@@ -108,6 +109,12 @@ impl Narrative<'_> {
                     format!("{:?}", value.to_string())
                 })
             });
+            let (short_a, short_b) = (without_padding(&full_a), without_padding(&full_b));
+            let (full_a, full_b) = if short_a == short_b {
+                (&*full_a, &*full_b)
+            } else {
+                (&*short_a, &*short_b)
+            };
             let input = self.last_statement().unwrap_or_default();
             self.because(moment, format!("{a} and {b} arrived at different values of {}{input}. It ends as {full_a} on {a} and {full_b} on {b}.", key.key));
         }

@@ -76,6 +76,11 @@ impl<'a> Narrative<'a> {
 
     /// Adds a sentence to the cause.
     pub(super) fn because(&mut self, event: Option<TraceEvent>, text: String) {
+        let text = self
+            .run
+            .session
+            .labels()
+            .annotate(text, event.map_or(self.incident.at, |it| it.at));
         if self.cause.iter().all(|it| it.text != text) {
             self.cause.push(StatementView {
                 text,
@@ -87,6 +92,7 @@ impl<'a> Narrative<'a> {
     /// Adds an event to the story, unless it is there already.
     pub(super) fn step(&mut self, event: TraceEvent, text: String) {
         if self.story.iter().all(|(it, _)| it.event != event.event) {
+            let text = self.run.session.labels().annotate(text, event.at);
             self.story.push((event, text));
         }
     }
