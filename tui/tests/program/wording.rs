@@ -191,7 +191,7 @@ fn values_are_shown_without_padding_but_never_look_equal() {
                 .concat()
         });
         bench.put("h.jsonl", &events.concat());
-        for guarantee in ["linearizable", "read-your-writes-in-real-time", "causal"] {
+        for guarantee in ["linearizable", "read-your-writes-in-real-time", "cc"] {
             let report = text(&bench.ends(&["h.jsonl", "--guarantee", guarantee], 1).stdout);
             says(&report, &[&format!("gets {shown}")]);
             assert!(
