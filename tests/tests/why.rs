@@ -57,7 +57,7 @@ const PINNED: &[[&str; 4]] = &[
         "failover/slow-clock",
         "stale read",
         "reader answers",
-        "leader sends get-ok",
+        "leader (deposed) sends get-ok",
     ],
     [
         "lag/late-on-purpose",
