@@ -47,7 +47,7 @@
             const text = atob(data);
             const compressed = new Uint8Array(text.length);
             for (let index = 0; index < text.length; index++) compressed[index] = text.charCodeAt(index);
-            const { buffer } = decodeLzma(compressed);
+            const { buffer } = restoreOperands(decodeLzma(compressed));
             self.postMessage(buffer, [buffer]);
             self.close();
         };
@@ -86,7 +86,7 @@
     let modulePromise;
     function loadModule() {
         modulePromise ??= new Promise((resolve, reject) => {
-            const decoder = new Worker(workerUrl(decoderMain, decodeLzma));
+            const decoder = new Worker(workerUrl(decoderMain, decodeLzma, restoreOperands));
             const fail = (event, reason) => {
                 event.preventDefault();
                 decoder.terminate();
@@ -273,7 +273,9 @@
             display.insertAdjacentHTML("afterend", CONTROLS);
             Object.assign(display, { tabIndex: 0, role: "application", ariaLabel: "The lab. ? lists its keys, and Esc leaves it." });
             display.onkeydown = (event) => this.onKey(event);
-            display.onclick = (event) => this.onClick(event);
+            // A tap also ends in a mousedown, and a swipe does not.
+            display.onmousedown = (event) => event.button === 0 && this.onMouse("click", event);
+            display.onmousemove = (event) => event.buttons === 1 && !this.worker?.pending.length && this.onMouse("drag", event);
             display.addEventListener("wheel", (event) => this.onWheel(event), { passive: false });
             // mdBook would turn the page on an arrow key, and open its search on `s`.
             this.figure.onkeydown = (event) => event.stopPropagation();
@@ -310,11 +312,11 @@
             this.request({ key: event.key === "Tab" && event.shiftKey ? "BackTab" : event.key });
         }
 
-        onClick(event) {
+        onMouse(kind, event) {
             const toPicture = this.display.querySelector("svg").getScreenCTM().inverse();
             const { x, y } = new DOMPoint(event.clientX, event.clientY).matrixTransform(toPicture);
             const cell = [(x - CELL.margin) / CELL.width, (y - CELL.margin) / CELL.height].map(Math.floor);
-            if (cell.every((index) => index >= 0)) this.request({ click: cell });
+            if (cell.every((index) => index >= 0)) this.request({ [kind]: cell });
         }
 
         // The wheel scrolls the page unless the lab has the focus.

@@ -137,3 +137,17 @@ function decodeLzma(input) {
     }
     return output;
 }
+
+// Undoes `separate_operands` in `book/preprocessor/site.rs`.
+function restoreOperands(bytes) {
+    let next = new DataView(bytes.buffer).getUint32(bytes.length - 4);
+    const module = bytes.slice(0, next);
+    for (const opcode of [0x10, 0x41]) {
+        for (let at = 0; at + 5 < module.length; at++) {
+            if (module[at] !== opcode || module[at + 4] !== 0x80 || module[at + 5] !== 0) continue;
+            if ((module[at + 1] & module[at + 2] & module[at + 3]) < 0x80) continue;
+            for (let offset = 3; offset > 0; offset--) module[at + offset] = bytes[next++];
+        }
+    }
+    return module;
+}

@@ -1,5 +1,8 @@
 //! What a chapter may ask for, as it is written.
 
+use seedbed::cli::arguments::parse_size;
+use seedbed::layout::Size;
+use seedbed::theme::Theme;
 use seedbed_scenarios::compare::Setting;
 use seedbed_scenarios::draw::{Around, Frame};
 use seedbed_scenarios::sweep::Seeds;
@@ -73,8 +76,9 @@ pub struct Show {
     pub lines: Option<Lines>,
 }
 
-/// `{{#screen SCENARIO [seed=N] [at_ms=N] [keys='KEYS'] [set='PATH=VALUE']… [shows='TEXT']…}}`, or the same after `#lab`
-#[derive(Clone, Debug, PartialEq, Eq)]
+/// `{{#lab SCENARIO [seed=N] [at_ms=N] [keys='KEYS'] [set='PATH=VALUE']… [shows='TEXT']…}}`, or `#screen` with
+/// `[size=WxH] [theme=NAME] [crop=true]` as well
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Screen {
     /// The scenario's name in the catalog.
     pub scenario: String,
@@ -88,6 +92,12 @@ pub struct Screen {
     pub settings: Vec<String>,
     /// Phrases that the screen must contain.
     pub shows: Vec<String>,
+    /// The size of the screen, if it is not the usual one.
+    pub size: Option<Size>,
+    /// Its colours.
+    pub theme: Theme,
+    /// Whether to show only the focused panel or the open page.
+    pub is_cropped: bool,
 }
 
 /// `{{#draw SCENARIO [seed=N] [change='TEXT' to='TEXT'] [from_ms=N] [to_ms=N] [around=WHAT] [logs_ms=N] [versions=KEY]}}`
@@ -227,7 +237,10 @@ fn parse_inner(inner: &str) -> Result<Directive, String> {
     let takes: &[&str] = match name.as_str() {
         "run" => &["seed", "change", "to", "part", "expect", "shows"],
         "show" => &["lines"],
-        "screen" | "lab" => &["seed", "at_ms", "keys", "set", "shows"],
+        "screen" => &[
+            "seed", "at_ms", "keys", "set", "shows", "size", "theme", "crop",
+        ],
+        "lab" => &["seed", "at_ms", "keys", "set", "shows"],
         "draw" => &[
             "seed", "change", "to", "from_ms", "to_ms", "around", "logs_ms", "versions",
         ],
@@ -323,6 +336,9 @@ struct Options {
     lines: Option<Lines>,
     at_ms: Option<u64>,
     keys: String,
+    size: Option<Size>,
+    theme: Theme,
+    crop: bool,
     from_ms: Option<u64>,
     to_ms: Option<u64>,
     around: Option<Around>,
@@ -351,6 +367,9 @@ impl Options {
             "expect" if matches!(value, "met" | "unmet") => self.expect_met = Some(value == "met"),
             "expect" => return Err(format!("`expect` must be met or unmet, not `{value}`")),
             "lines" => self.lines = Some(parse_lines(value)?),
+            "size" => self.size = Some(parse_size(value)?),
+            "theme" => self.theme = value.parse()?,
+            "crop" => self.crop = value.parse().map_err(|_| "`crop` is true or false")?,
             "at_ms" => self.at_ms = Some(whole_number(value)?),
             "set" => self.set.push(value.into()),
             "seeds" => self.seeds = Some(value.parse()?),
@@ -377,6 +396,9 @@ impl Options {
             keys: self.keys,
             settings: self.set,
             shows: self.shows,
+            size: self.size,
+            theme: self.theme,
+            is_cropped: self.crop,
         }
     }
 
@@ -475,8 +497,7 @@ mod tests {
                 seed: None,
                 at_ms: Some(120),
                 keys: "4 ".into(),
-                settings: Vec::new(),
-                shows: Vec::new(),
+                ..Screen::default()
             })))
         );
     }

@@ -13,7 +13,7 @@ pub trait Lab {
     fn run(&self, run: &Run) -> Result<ReportText, String>;
     /// The file of a scenario.
     fn show(&self, scenario: &str) -> Result<String, String>;
-    /// A picture of the lab, as an SVG.
+    /// A PNG of the lab, as HTML.
     fn screen(&self, screen: &Screen) -> Result<String, String>;
     /// The live lab, as HTML.
     fn figure(&self, screen: &Screen) -> Result<String, String>;

@@ -1,5 +1,7 @@
 //! The HTML of a lab in a page: a recorded picture, and the link from which `lab.js` starts the live lab.
 
+use base64::prelude::*;
+use seedbed::text::explore_command;
 use seedbed::web::{Link, Screen};
 
 /// One block of HTML without blank lines, which would end it in Markdown.
@@ -13,19 +15,25 @@ pub(crate) fn html(link: &Link, screen: &Screen) -> String {
         escape(&parameters),
         screen.digest,
         screen.svg,
-        escape(&command(link)),
+        escape(&explore_command(
+            &link.scenario,
+            &link.settings,
+            link.seed,
+            link.at
+        )),
     )
 }
 
-/// The command that opens the same run in a terminal.
-fn command(link: &Link) -> String {
-    let Link { scenario, seed, .. } = link;
-    if link.settings.is_empty() {
-        return format!("seedbed explore {scenario} --seed {seed}");
-    }
-    let settings = link.settings.join("' --set '");
+/// A PNG that the page holds itself. Its alternative text is the text of its cells.
+pub(crate) fn image(png: &[u8], text: &str) -> String {
+    let words: Vec<&str> = text
+        .split(|c: char| !c.is_ascii_graphic())
+        .filter(|it| !it.is_empty())
+        .collect();
     format!(
-        "seedbed show {scenario} --set '{settings}' > lab.toml && seedbed explore lab.toml --seed {seed}"
+        "<img class=\"screen\" alt=\"{}\" src=\"data:image/png;base64,{}\">\n",
+        escape(&words.join(" ")),
+        BASE64_STANDARD.encode(png)
     )
 }
 

@@ -6,7 +6,8 @@ use crate::figure;
 use crate::guarantees;
 use crate::logs;
 use seedbed::layout::Size;
-use seedbed::web::{self, Link, WebLab};
+use seedbed::web::{Link, WebLab};
+use seedbed::{canvas, picture};
 use seedbed_scenarios::checkers::{Finding, Model, Order, Question, Setting, guarantee};
 use seedbed_scenarios::compare::{self, Comparison};
 use seedbed_scenarios::draw::{self, Theme};
@@ -143,11 +144,21 @@ impl Lab for Catalog {
     }
 
     fn screen(&self, screen: &Screen) -> Result<String, String> {
-        Ok(record(screen)?.svg)
+        let mut model = record(screen)?.host.model;
+        model.theme = screen.theme;
+        let cells = if screen.is_cropped {
+            seedbed::draw::focused_cells(&model).1
+        } else {
+            seedbed::draw::screen(&model)
+        };
+        Ok(figure::image(
+            &picture::png(&cells),
+            &canvas::to_text(&cells),
+        ))
     }
 
     fn figure(&self, screen: &Screen) -> Result<String, String> {
-        Ok(figure::html(&link(screen), &record(screen)?))
+        Ok(figure::html(&link(screen), &record(screen)?.screen()))
     }
 
     fn draw(&self, draw: &Draw) -> Result<String, String> {
@@ -209,11 +220,12 @@ fn link(screen: &Screen) -> Link {
     }
 }
 
-/// Opens the lab as a page does, and draws it.
-fn record(screen: &Screen) -> Result<web::Screen, String> {
-    let recorded = WebLab::open(&link(screen), SCREEN)?.screen();
-    require_phrases(&recorded.text, &screen.shows)?;
-    Ok(recorded)
+/// Opens the lab as a page does, and lets it finish its background work.
+fn record(screen: &Screen) -> Result<WebLab, String> {
+    let mut lab = WebLab::open(&link(screen), screen.size.unwrap_or(SCREEN))?;
+    lab.host.finish();
+    require_phrases(&lab.screen().text, &screen.shows)?;
+    Ok(lab)
 }
 
 impl Catalog {
@@ -337,13 +349,13 @@ mod tests {
                 seed: Some(7),
                 at_ms: Some(70),
                 keys: keys.into(),
-                settings: Vec::new(),
-                shows: Vec::new(),
+                ..Screen::default()
             })
         };
-        let svg = screen("ddia/5-4", "").expect("a scenario of the catalog");
-        let title = "<title>ddia/5-4, seed 7, at 70.000 ms</title>";
-        assert!(svg.contains(title), "{}", &svg[..500]);
+        let image = screen("ddia/5-4", "").expect("a scenario of the catalog");
+        for part in ["seed 7", "70.000 ms of", "data:image/png;base64,iVBOR"] {
+            assert!(image.contains(part), "{}", &image[..500]);
+        }
         assert!(screen("ddia/5-44", "").is_err());
         // Leaving leaves nothing to draw.
         assert!(screen("ddia/5-4", "q").is_err());

@@ -6,6 +6,7 @@ use std::process::Command;
 use std::{env, fs};
 
 use anyhow::{Context, ensure};
+use base64::prelude::*;
 use lzma_rust2::{LzmaOptions, LzmaWriter};
 
 use crate::links;
@@ -88,34 +89,38 @@ fn module_script(module: &[u8]) -> io::Result<String> {
     // WebAssembly has no alignment: the previous byte predicts the next one, and the position does not.
     options.lc = 4;
     options.pb = 0;
+    let module = separate_operands(module);
     let mut writer = LzmaWriter::new_use_header(Vec::new(), &options, Some(module.len() as u64))?;
-    writer.write_all(module)?;
+    writer.write_all(&module)?;
     Ok(format!(
         "window.seedbedModule = \"{}\";\n",
-        base64(&writer.finish()?)
+        BASE64_STANDARD.encode(writer.finish()?)
     ))
 }
 
-fn base64(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 64] = b"ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789+/";
-    let mut text = String::new();
-    for chunk in bytes.chunks(3) {
-        let mut group = [0; 4];
-        group[1..=chunk.len()].copy_from_slice(chunk);
-        let bits = u32::from_be_bytes(group) as usize;
-        for index in 0..=chunk.len() {
-            text.push(char::from(DIGITS[(bits >> (18 - 6 * index)) & 63]));
+/// Moves the operands of `call` and `i32.const` that the linker has filled in to the end, followed by the module's length.
+/// Copies of a generic function differ in little else, so they then compress better. `restoreOperands` in `lzma.js` undoes it.
+///
+/// The linker pads these operands to five bytes. Other bytes that happen to look the same are moved and restored too.
+fn separate_operands(module: &[u8]) -> Vec<u8> {
+    let mut bytes = module.to_vec();
+    for opcode in [0x10, 0x41] {
+        for (at, window) in module.windows(6).enumerate() {
+            if let [
+                first,
+                low @ 0x80..=0xff,
+                middle @ 0x80..=0xff,
+                high @ 0x80..=0xff,
+                0x80,
+                0,
+            ] = *window
+                && first == opcode
+            {
+                bytes[at + 1..at + 4].fill(0x80);
+                bytes.extend([high, middle, low]);
+            }
         }
-        text.push_str(&"=".repeat(3 - chunk.len()));
     }
-    text
-}
-
-#[cfg(test)]
-mod tests {
-    #[test]
-    fn base64_pads_every_length() {
-        let encoded = ["", "f", "fo", "foo", "foob"].map(|text| super::base64(text.as_bytes()));
-        assert_eq!(encoded, ["", "Zg==", "Zm8=", "Zm9v", "Zm9vYg=="]);
-    }
+    bytes.extend((module.len() as u32).to_be_bytes());
+    bytes
 }

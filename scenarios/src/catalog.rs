@@ -156,6 +156,36 @@ pub static CATALOG: &[Entry] = catalog![
     "load/fan-out",
 ];
 
+/// The chapters of the course, each with its scenarios: whole folders, and figures of DDIA by name.
+#[rustfmt::skip]
+const TOPICS: [(&str, &[&str]); 11] = [
+    ("Replication lag", &["ddia/5-2", "ddia/5-3", "ddia/5-4", "ddia/5-5", "ddia/9-1", "lag", "race"]),
+    ("Where to read", &["routing"]),
+    ("New followers and log retention", &["setup", "retention"]),
+    ("What a replication log holds", &["log"]),
+    ("Failover", &["failover"]),
+    ("Chain replication", &["chain"]),
+    ("Multi-leader replication", &["ddia/5-6", "ddia/5-7", "ddia/5-8", "ddia/5-9", "leaders"]),
+    ("Quorums", &["ddia/5-10", "ddia/5-11", "ddia/5-12", "ddia/5-13", "ddia/9-6", "quorum"]),
+    ("Faults and failures", &["crash", "disk", "nemesis"]),
+    ("Load and percentiles", &["load"]),
+    ("Storage engines", &["storage"]),
+];
+
+/// Every scenario with the title of its chapter in the course, chapter by chapter.
+pub fn by_topic() -> impl Iterator<Item = (&'static str, &'static Entry)> {
+    TOPICS.into_iter().flat_map(|(topic, members)| {
+        let is_member = |entry: &&Entry| {
+            let folder = entry.name.split('/').next().unwrap_or_default();
+            members.contains(&entry.name) || members.contains(&folder)
+        };
+        CATALOG
+            .iter()
+            .filter(is_member)
+            .map(move |entry| (topic, entry))
+    })
+}
+
 impl Entry {
     /// Reads the file.
     ///
@@ -234,6 +264,14 @@ mod tests {
             let said = [&scenario.title, &scenario.teaches, &scenario.try_next];
             assert!(said.iter().all(|text| !text.is_empty()), "{}", entry.name);
             assert!(!scenario.expectations.is_empty(), "{}", entry.name);
+        }
+    }
+
+    #[test]
+    fn every_scenario_belongs_to_one_topic() {
+        for entry in CATALOG {
+            let topics = by_topic().filter(|(_, it)| it.name == entry.name);
+            assert_eq!(topics.count(), 1, "{}", entry.name);
         }
     }
 

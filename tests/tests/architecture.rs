@@ -529,7 +529,9 @@ fn the_program_draws_views_and_computes_no_meaning() {
         "ReadOnlyDisk",
     ];
     name_only(&program, "seedbed_sim", &words);
-    let panels = production("tui/src/panels");
+    let panels = ["panels", "figures", "pages"]
+        .map(|it| production(&format!("tui/src/{it}")))
+        .concat();
     name_only(&panels, "seedbed_scenarios", &["view"]);
     name_only(
         &production("tui/src/figures"),
@@ -544,8 +546,13 @@ fn what_is_drawn_and_updated_does_no_input_or_output() {
         let parts = [
             "panels/",
             "update",
-            "model.rs",
-            "draw.rs",
+            "model/",
+            "menus/",
+            "pages/",
+            "figures/",
+            "host/",
+            "canvas.rs",
+            "draw",
             "layout.rs",
             "text.rs",
             "theme.rs",

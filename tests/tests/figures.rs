@@ -280,17 +280,14 @@ fn a_large_busy_cluster_is_thinned_and_keeps_the_witness() {
     let diagram = run.diagram(&query());
     assert!(diagram.is_thinned && (10..=62).contains(&diagram.messages.len()));
     assert_eq!((diagram.lanes.len(), diagram.lane_count), (11, 56));
-    let lanes = |first_lane| {
+    let lanes = |node| {
         run.diagram(&DiagramQuery {
-            first_lane,
+            node: Some(NodeId(node)),
             ..query()
         })
         .lanes
     };
-    let reachable: BTreeSet<_> = [0, 11, 22, 33, 44, usize::MAX]
-        .into_iter()
-        .flat_map(lanes)
-        .collect();
+    let reachable: BTreeSet<_> = (0..56).flat_map(lanes).collect();
     assert_eq!(reachable.len(), 56);
 
     let focus = run.findings().remove(0);

@@ -10,9 +10,13 @@ use crossterm::cursor::Show;
 use crossterm::event::DisableMouseCapture;
 use crossterm::execute;
 use crossterm::terminal::{LeaveAlternateScreen, disable_raw_mode};
+use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::visible;
+use seedbed_sim::Instant;
 
 use crate::actions::Key;
+use crate::model::Lab;
+use crate::text;
 
 /// Where bugs are reported.
 const REPORT_TO: &str = "the project's issue tracker";
@@ -23,6 +27,7 @@ static TAKEN: AtomicBool = AtomicBool::new(false);
 /// What was going on.
 static WATCHED: Mutex<Watched> = Mutex::new(Watched {
     run: None,
+    lab: None,
     keys: Vec::new(),
 });
 
@@ -33,23 +38,66 @@ static LAST_PANIC: Mutex<String> = Mutex::new(String::new());
 const BUG: u8 = 101;
 
 /// No more keys than this are remembered, the latest.
-const KEYS_MAX: usize = 200;
+const KEYS_MAX: usize = 30;
 
 struct Watched {
     run: Option<(String, u64)>,
+    lab: Option<Replay>,
     keys: Vec<Key>,
+}
+
+/// How to get back to the lab's last frame.
+enum Replay {
+    Command(String),
+    /// The branch has changes that only a file can hold.
+    Unsaved(Variant, u64, Instant),
 }
 
 /// Remembers which run is open.
 pub fn watch(scenario: &str, seed: u64) {
-    if let Ok(mut watched) = WATCHED.lock()
-        && watched
-            .run
-            .as_ref()
-            .is_none_or(|run| run.0 != scenario || run.1 != seed)
-    {
+    if let Ok(mut watched) = WATCHED.lock() {
         watched.run = Some((scenario.to_owned(), seed));
-        watched.keys.clear();
+    }
+}
+
+/// Remembers the branch and the moment that the lab shows.
+pub(crate) fn watch_lab(lab: Option<&Lab>) {
+    if let Ok(mut watched) = WATCHED.lock() {
+        watched.lab = lab.map(Replay::of);
+    }
+}
+
+/// The command that opens the lab's branch and moment again. An unsaved branch goes into a temporary file.
+pub(crate) fn rescue(lab: &Lab) -> io::Result<String> {
+    Replay::of(lab).command()
+}
+
+impl Replay {
+    fn of(lab: &Lab) -> Self {
+        let unsaved = || {
+            Self::Unsaved(
+                lab.branches.current().variant.clone(),
+                lab.view.seed,
+                lab.view.now,
+            )
+        };
+        lab.replay_command().map_or_else(unsaved, Self::Command)
+    }
+
+    /// Rescues an unsaved branch into a temporary file.
+    fn command(&self) -> io::Result<String> {
+        match self {
+            Self::Command(command) => Ok(command.clone()),
+            Self::Unsaved(variant, seed, at) => {
+                let mut file = tempfile::Builder::new()
+                    .prefix("seedbed-")
+                    .suffix(".toml")
+                    .tempfile()?;
+                file.write_all(variant.text().as_bytes())?;
+                let path = file.keep()?.1.display().to_string();
+                Ok(text::explore_command(&path, &[], *seed, Some(*at)))
+            }
+        }
     }
 }
 
@@ -127,24 +175,21 @@ fn message() -> String {
 }
 
 fn replay(watched: &Watched) -> String {
-    let Some((scenario, seed)) = &watched.run else {
-        return String::new();
+    let of_lab = watched.lab.as_ref().and_then(|it| it.command().ok());
+    let command = match (of_lab, &watched.run) {
+        (Some(command), _) => command,
+        (None, Some((scenario, seed))) => {
+            format!(
+                "seedbed run {} --seed {seed}",
+                seedbed_scenarios::report::shell_word(scenario)
+            )
+        }
+        (None, None) => return String::new(),
     };
-    let command = if watched.keys.is_empty() {
-        "run"
-    } else {
-        "explore"
-    };
-    let scenario =
-        match scenario.contains(|c: char| c.is_whitespace() || "'\"$&;|<>()*?\\".contains(c)) {
-            true => format!("'{}'", scenario.replace('\'', "'\\''")),
-            false => scenario.clone(),
-        };
-    let mut text =
-        format!("This should reproduce it:\n\n    seedbed {command} {scenario} --seed {seed}\n\n");
+    let mut text = format!("This replays the run:\n\n    {command}\n\n");
     if !watched.keys.is_empty() {
         let keys: Vec<String> = watched.keys.iter().map(Key::to_string).collect();
-        text += &format!("then these keys: {}\n\n", keys.join(" "));
+        text += &format!("The last keys were: {}\n\n", keys.join(" "));
     }
     text
 }
@@ -152,23 +197,40 @@ fn replay(watched: &Watched) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::tests::{Driven, LARGE};
 
-    fn watched(scenario: &str, keys: &[Key]) -> String {
+    fn told(lab: Option<&Lab>) -> String {
         replay(&Watched {
-            run: Some((scenario.to_owned(), 7)),
-            keys: keys.to_vec(),
+            run: Some(("my file's.toml".to_owned(), 7)),
+            lab: lab.map(Replay::of),
+            keys: vec![Key::Char(' '), Key::Right],
         })
     }
 
     #[test]
     fn the_message_holds_a_command_to_paste() {
-        assert!(watched("ddia/5-3", &[]).contains("    seedbed run ddia/5-3 --seed 7\n"));
-        let keys = [Key::Char(' '), Key::Right, Key::Char('c')];
-        let told = watched("my file's.toml", &keys);
+        assert!(told(None).contains("    seedbed run 'my file'\\''s.toml' --seed 7\n"));
+        let mut driven = Driven::at("ddia/5-3", 30, LARGE);
+        driven.type_keys(":routing=leader⏎⏎");
+        let told = told(Some(driven.lab()));
         assert!(
-            told.contains("seedbed explore 'my file'\\''s.toml' --seed 7\n"),
+            told.contains("explore ddia/5-3 --seed 1 --set routing=leader --at 30ms\n"),
             "{told}"
         );
-        assert!(told.contains("then these keys: space → c\n"), "{told}");
+        assert!(told.contains("The last keys were: space →\n"), "{told}");
+    }
+
+    #[test]
+    fn an_unsaved_branch_is_rescued() {
+        let mut driven = Driven::at("ddia/5-3", 30, LARGE);
+        driven.type_keys("c@50ms⏎");
+        let told = told(Some(driven.lab()));
+        let file = told
+            .split([' ', '\''])
+            .find(|it| it.ends_with(".toml"))
+            .unwrap();
+        let replayed = Driven::at(file, 50, LARGE);
+        std::fs::remove_file(file).unwrap();
+        assert_eq!(replayed.digest(), driven.digest());
     }
 }

@@ -1,49 +1,30 @@
-//! Where things stand on the screen: pure functions of its size, so that drawing, mouse clicks and the width asked of a
-//! view agree.
+//! Where things stand on the screen.
+//!
+//! The lab is a stack of rows. From 100 columns on, a row holds two panels:
 //!
 //! ```text
-//!  at least 100 × 30: everything             smaller: what fits
-//! ┌─────────────────────────────────────┐   ┌───────────────────────┐
-//! │ header (2 lines)                    │   │ header                │
-//! ├─────────────────────────────────────┤   │ tabs                  │
-//! │ 1 nodes                             │   ├───────────────────────┤
-//! ├──────────────────┬──────────────────┤   │ 1 nodes               │
-//! │ 2 lag            │ 3 operations     │   ├───────────────────────┤
-//! ├──────────────────┤                  │   │ the panel in focus    │
-//! │ 5 timeline       ├──────────────────┤   │ (with nodes in focus: │
-//! ├──────────────────┤ 6 trace          │   │  2 lag)               │
-//! │ 4 anomalies      ├──────────────────┤   ├───────────────────────┤
-//! │                  │ 7 in flight      │   │ 5 timeline            │
-//! ├──────────────────┴──────────────────┤   ├───────────────────────┤
-//! │ notice and hints                    │   │ hints                 │
-//! └─────────────────────────────────────┘   └───────────────────────┘
+//!   header, status, tabs
+//!   ┌ Diagram ─────────────┐┌ Cluster ─────┐   the first row takes the height that the others leave
+//!   ┌ Nodes ───────────────────────────────┐
+//!   ┌ Operations ──────────┐┌ Anomalies ───┐
+//!   ┌ Lag ─────────────────┐┌ In flight ───┐
+//!   ┌ Trace ───────────────────────────────┐
+//!   ┌ Timeline ────────────────────────────┐
+//!   notice or suggestions, hints
 //! ```
 //!
-//! With the storage in focus, and alike with the sections:
-//!
-//! ```text
-//! ┌─────────────────────────────────────┐
-//! │ header                              │
-//! ├─────────────────────────────────────┤
-//! │ 1 nodes: replicas                   │
-//! ├─────────────────────────────────────┤
-//! │ 8 storage, of two nodes side by     │
-//! │   side where there are 100 columns  │
-//! ├──────────────────┬──────────────────┤
-//! │ 3 operations     │ 5 timeline       │ from 100 × 30 on
-//! ├──────────────────┴──────────────────┤
-//! │ notice and hints                    │
-//! └─────────────────────────────────────┘
-//! ```
-//!
-//! Below 100 × 30, panels get room in this order while there is some: nodes, the panel in focus, lag, timeline,
-//! anomalies, operations, trace, in flight. Below 60 × 16 nothing is drawn but a request for more room.
+//! Rows get room in the order of [`BY_NEED`], unless the user has chosen the panels. A panel that is called up by its key is
+//! a *guest*: it replaces the least needed row, or the first row if it needs much room. No size depends on the moment of the
+//! run, so nothing moves while it plays.
 
-use ratatui::layout::{Constraint, Layout, Rect};
-use seedbed_sim::NodeId;
+use ratatui::layout::{Margin, Position, Rect};
 
-use crate::model::Lab;
-use crate::panels::{PanelId, leaders};
+use crate::model::{Lab, Model};
+use crate::panels::PanelId::{
+    self, Anomalies, Cluster, Diagram, InFlight, Lag, Nodes, Operations, Sections, Storage,
+    Timeline, Trace,
+};
+use crate::preferences::HEIGHTS;
 
 /// A screen's size in cells.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -60,40 +41,73 @@ pub const SMALLEST: Size = Size {
     height: 16,
 };
 
-/// From this size on there is room for every panel.
-const ROOMY: Size = Size {
-    width: 100,
-    height: 30,
-};
+/// From this width on, panels stand side by side.
+pub const WIDE: u16 = 100;
 
-/// Charts keep so many columns for names at their left, the lag chart and the timeline alike, so that one stands exactly
-/// over the other.
+/// The columns that the lag chart and the timeline keep for names.
 pub const GUTTER: u16 = 17;
 
-/// Where the parts of the lab stand.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct LabLayout {
-    /// Scenario, seed, time, expectations.
+/// The share of a row that its left panel takes by default.
+pub const LEFT_PERCENT: u16 = 62;
+
+/// The rows from the top.
+const ROWS: [&[PanelId]; 8] = [
+    &[Diagram, Cluster],
+    &[Storage],
+    &[Nodes],
+    &[Operations, Anomalies],
+    &[Sections],
+    &[Lag, InFlight],
+    &[Trace],
+    &[Timeline],
+];
+
+/// The panels of the default layout, the most needed first.
+const BY_NEED: [PanelId; 9] = [
+    Diagram, Operations, Timeline, Anomalies, Lag, Cluster, InFlight, Nodes, Trace,
+];
+
+/// The three parts of every screen.
+#[derive(Clone, Copy, Debug)]
+pub struct Regions {
+    /// Title, and in the lab the status and the tabs.
     pub header: Rect,
-    /// The names of all panels, where not all are shown.
-    pub tabs: Option<Rect>,
-    /// The panels that are shown.
-    pub panels: Vec<(PanelId, Rect)>,
-    /// Notice and hints.
+    /// Panels, or the catalog.
+    pub body: Rect,
+    /// The tour, a notice, and hints.
     pub footer: Rect,
 }
 
+/// Where the panels stand, row by row.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct LabLayout {
+    /// Each row has one or two panels.
+    pub rows: Vec<Vec<(PanelId, Rect)>>,
+}
+
 impl LabLayout {
+    /// The panels that are shown.
+    pub fn panels(&self) -> impl Iterator<Item = (PanelId, Rect)> {
+        self.rows.iter().flatten().copied()
+    }
+
     /// Where a panel stands, if it is shown.
     pub fn find(&self, panel: PanelId) -> Option<Rect> {
-        let found = self.panels.iter().find(|(id, _)| *id == panel);
-        found.map(|(_, rect)| *rect)
+        self.panels()
+            .find_map(|(id, area)| (id == panel).then_some(area))
     }
 
     /// The panel at a cell.
-    pub fn at(&self, column: u16, row: u16) -> Option<(PanelId, Rect)> {
-        let inside = |rect: &Rect| rect.contains((column, row).into());
-        self.panels.iter().copied().find(|(_, rect)| inside(rect))
+    pub fn at(&self, cell: Position) -> Option<PanelId> {
+        self.panels()
+            .find_map(|(id, area)| area.contains(cell).then_some(id))
+    }
+
+    /// The index of a panel's row.
+    pub fn row_of(&self, panel: PanelId) -> Option<usize> {
+        self.rows
+            .iter()
+            .position(|row| row.iter().any(|(id, _)| *id == panel))
     }
 }
 
@@ -109,280 +123,191 @@ impl Size {
     }
 }
 
-/// The parts of the catalog, which holds so many scenarios: header, list, what the selected one teaches, footer.
-pub fn catalog(size: Size, scenarios: usize) -> [Rect; 4] {
-    let [header, body, footer] = Layout::vertical([
-        Constraint::Length(2),
-        Constraint::Fill(1),
-        Constraint::Length(footer_lines(size)),
-    ])
-    .areas(size.area());
-    let [list, lesson] = if size.holds(ROOMY) {
-        Layout::horizontal([Constraint::Percentage(45), Constraint::Fill(1)]).areas(body)
-    } else {
-        let list = lines(scenarios, 4, (body.height * 9 / 20).max(4));
-        Layout::vertical([Constraint::Length(list), Constraint::Fill(1)]).areas(body)
-    };
-    [header, list, lesson, footer]
+/// Divides the screen. One that is too small is laid out as the smallest, and not drawn.
+pub fn regions(model: &Model) -> Regions {
+    divide(model, if model.lab.is_some() { LAB_HEADER } else { 1 })
 }
 
-/// The parts of the lab.
-pub fn lab(size: Size, lab: &Lab) -> LabLayout {
-    let roomy = size.holds(ROOMY);
-    let [header, tabs, body, footer] = Layout::vertical([
-        Constraint::Length(2),
-        Constraint::Length(u16::from(!roomy || lab.zoomed)),
-        Constraint::Fill(1),
-        Constraint::Length(footer_lines(size)),
-    ])
-    .areas(size.area());
-    let mut panels = match (lab.zoomed, roomy) {
-        (true, _) => vec![(lab.focus, body)],
-        (false, _) if matches!(lab.focus, PanelId::Storage | PanelId::Sections) => {
-            around_replicas(lab.focus, body, roomy, lab)
-        }
-        (false, true) => everything(body, lab),
-        (false, false) => what_fits(body, lab),
-    };
-    if !lab.has_followers() && lab.focus != PanelId::Lag {
-        // Where nobody follows, what the protocol has to show takes the place of the lag.
-        let lag = panels.iter_mut().find(|(id, _)| *id == PanelId::Lag);
-        lag.into_iter().for_each(|(id, _)| *id = PanelId::Sections);
-    }
-    LabLayout {
+/// The lines above the panels.
+const LAB_HEADER: u16 = 3;
+
+fn divide(model: &Model, header_lines: u16) -> Regions {
+    let screen = model.size.area().union(SMALLEST.area());
+    let (header, rest) = split_top(screen, header_lines);
+    let footer_lines = if model.tour.is_some() { 3 } else { 2 };
+    let (body, footer) = split_top(rest, rest.height - footer_lines);
+    Regions {
         header,
-        tabs: (tabs.height > 0).then_some(tabs),
-        panels,
+        body,
         footer,
     }
 }
 
-/// How many points the lag chart has room for.
-pub fn chart_columns(size: Size, lab: &Lab) -> u16 {
-    let chart = self::lab(size, lab).find(PanelId::Lag);
-    chart.map_or(1, |rect| plot(rect).width.max(1))
-}
-
-/// Two nodes' storage stands side by side from this width of the panel on.
-const TWO_STORES: u16 = 100;
-
-/// Whether two nodes' storage stands side by side.
-pub fn has_room_for_two_stores(size: Size, lab: &Lab) -> bool {
-    let panel = self::lab(size, lab).find(PanelId::Storage);
-    panel.is_some_and(|rect| rect.width >= TWO_STORES)
-}
-
-/// The nodes whose storage is shown: the selected one (the first replica, where that is a client), and another one beside
-/// it where there is room. Nobody's, where the panel isn't shown.
-pub fn stores(size: Size, lab: &Lab) -> [Option<NodeId>; 2] {
-    if self::lab(size, lab).find(PanelId::Storage).is_none() {
-        return [None; 2];
+/// Places the lab's panels.
+pub fn lab(model: &Model, lab: &Lab) -> LabLayout {
+    if lab.zoomed {
+        let rows = vec![vec![(lab.focus, regions(model).body)]];
+        return LabLayout { rows };
     }
-    let nodes = lab.view.nodes.iter();
-    let replicas: Vec<NodeId> = nodes.filter(|n| n.is_replica).map(|n| n.id).collect();
-    let selected = lab.selected_node().map(|node| node.id);
-    let first = replicas
+    let layout = arrange(model, lab, lab.guest);
+    match layout.find(lab.focus) {
+        Some(_) => layout,
+        None => arrange(model, lab, Some(lab.focus)),
+    }
+}
+
+/// The first of the panels that stay on the screen.
+pub fn first_panel(model: &Model, lab: &Lab) -> PanelId {
+    arrange(model, lab, None).rows[0][0].0
+}
+
+/// Places the panels that stay on the screen, and a guest.
+pub fn arrange(model: &Model, lab: &Lab, guest: Option<PanelId>) -> LabLayout {
+    let body = divide(model, LAB_HEADER).body;
+    let rows = choose_rows(model, lab, guest, body);
+    let mut heights: Vec<u16> = rows
         .iter()
-        .position(|id| Some(*id) == selected)
-        .unwrap_or(0);
-    let others = replicas.len().saturating_sub(1);
-    let second = (others > 0 && has_room_for_two_stores(size, lab))
-        .then(|| (first + 1 + lab.beside % others) % replicas.len());
-    [
-        replicas.get(first).copied(),
-        second.map(|index| replicas[index]),
-    ]
-}
-
-/// The part of a chart panel in which time runs from left to right.
-pub fn plot(panel: Rect) -> Rect {
-    Rect {
-        x: panel.x.saturating_add(1 + GUTTER),
-        y: panel.y.saturating_add(1),
-        width: panel.width.saturating_sub(2 + GUTTER),
-        height: panel.height.saturating_sub(2),
-    }
-}
-
-/// A box of this size in the middle of the screen, or as much of it as there is.
-pub fn centred(size: Size, width: u16, height: u16) -> Rect {
-    let width = width.min(size.width);
-    let height = height.min(size.height);
-    Rect::new(
-        (size.width - width) / 2,
-        (size.height - height) / 2,
-        width,
-        height,
-    )
-}
-
-fn footer_lines(size: Size) -> u16 {
-    if size.holds(ROOMY) { 2 } else { 1 }
-}
-
-/// Lines that a list of so many takes with its frame, kept between two bounds.
-fn lines(content: usize, least: u16, most: u16) -> u16 {
-    let content = u16::try_from(content).unwrap_or(u16::MAX);
-    content.saturating_add(2).clamp(least, most)
-}
-
-/// All replicas and a few clients, of which a scenario may have a thousand; the heading too.
-fn node_lines(lab: &Lab) -> usize {
-    let replicas = lab.view.nodes.iter().filter(|n| n.is_replica).count();
-    (replicas + 3).min(lab.view.nodes.len()) + 1
-}
-
-fn everything(body: Rect, lab: &Lab) -> Vec<(PanelId, Rect)> {
-    let third = body.height / 3;
-    let leaders = leaders::lanes_wanted(lab);
-    let told = lab.known.len().min(4) + lab.view.expectations.len();
-    let [nodes, rest] = Layout::vertical([
-        Constraint::Length(lines(node_lines(lab), 4, third)),
-        Constraint::Fill(1),
-    ])
-    .areas(body);
-    let [left, right] =
-        Layout::horizontal([Constraint::Percentage(45), Constraint::Fill(1)]).areas(rest);
-    let [lag, timeline, anomalies] = Layout::vertical([
-        Constraint::Fill(1),
-        Constraint::Length(lines(lab.view.faults.len() + leaders + 2, 5, 9)),
-        Constraint::Length(lines(told, 5, 10)),
-    ])
-    .areas(left);
-    let [operations, trace, in_flight] = Layout::vertical([
-        Constraint::Fill(4),
-        Constraint::Fill(3),
-        Constraint::Length(6),
-    ])
-    .areas(right);
-    vec![
-        (PanelId::Nodes, nodes),
-        (PanelId::Lag, lag),
-        (PanelId::Operations, operations),
-        (PanelId::Anomalies, anomalies),
-        (PanelId::Timeline, timeline),
-        (PanelId::Trace, trace),
-        (PanelId::InFlight, in_flight),
-    ]
-}
-
-/// A panel that shows the insides of replicas, with what helps to read it: the replicas, and where there is room what clients do and when we are.
-fn around_replicas(panel: PanelId, body: Rect, roomy: bool, lab: &Lab) -> Vec<(PanelId, Rect)> {
-    let replicas = lab.view.nodes.iter().filter(|n| n.is_replica).count();
-    // Sections have a few lines for each replica, however much it holds; an engine's insides take what there is.
-    let (nodes_most, insides, below) = match panel {
-        PanelId::Sections => {
-            let sections = lab.view.sections.len().max(1);
-            let height = lines((replicas * 3 + 1) * sections, 6, body.height / 2);
-            let most = body.height / 3;
-            match roomy {
-                true => (most, Constraint::Length(height), Constraint::Fill(1)),
-                false => (most, Constraint::Fill(1), Constraint::Length(0)),
-            }
-        }
-        _ => {
-            let below = if roomy { 7 } else { 0 };
-            let most = body.height / 4;
-            (most, Constraint::Fill(1), Constraint::Length(below))
-        }
-    };
-    let [nodes, insides, below] = Layout::vertical([
-        Constraint::Length(lines(replicas + 1, 4, nodes_most.max(4))),
-        insides,
-        below,
-    ])
-    .areas(body);
-    let mut panels = vec![(PanelId::Nodes, nodes), (panel, insides)];
-    if roomy {
-        let [operations, timeline] =
-            Layout::horizontal([Constraint::Fill(1), Constraint::Fill(1)]).areas(below);
-        panels.push((PanelId::Operations, operations));
-        panels.push((PanelId::Timeline, timeline));
-    }
-    panels
-}
-
-/// The order in which panels get room on a small screen; the panel in focus comes second.
-const BY_NEED: [PanelId; 7] = [
-    PanelId::Nodes,
-    PanelId::Lag,
-    PanelId::Timeline,
-    PanelId::Anomalies,
-    PanelId::Operations,
-    PanelId::Trace,
-    PanelId::InFlight,
-];
-
-/// The order in which they then stand, from the top.
-const BY_PLACE: [PanelId; 7] = [
-    PanelId::Nodes,
-    PanelId::Operations,
-    PanelId::Lag,
-    PanelId::Timeline,
-    PanelId::Anomalies,
-    PanelId::Trace,
-    PanelId::InFlight,
-];
-
-fn what_fits(body: Rect, lab: &Lab) -> Vec<(PanelId, Rect)> {
-    let least = |panel: PanelId| match panel {
-        PanelId::Nodes => lines(node_lines(lab), 4, (body.height / 2).max(4)),
-        PanelId::Lag if !lab.has_followers() => 10,
-        PanelId::Lag => lines(lab.view.lag.len() * 2 + 1, 5, 7),
-        PanelId::Timeline => match leaders::lanes_wanted(lab) {
-            0 => lines(lab.view.faults.len() + 2, 4, 5),
-            leaders => lines(lab.view.faults.len() + leaders + 2, 4, 6),
-        },
-        PanelId::Anomalies | PanelId::InFlight => 5,
-        PanelId::Operations | PanelId::Trace => 6,
-        // They have a layout of their own.
-        PanelId::Storage | PanelId::Sections => u16::MAX,
-    };
-    let mut order = BY_NEED.to_vec();
-    if let Some(index) = order
-        .iter()
-        .position(|p| *p == lab.focus && *p != PanelId::Nodes)
-    {
-        let focus = order.remove(index);
-        order.insert(1, focus);
-    }
-    let mut room = body.height;
-    let mut chosen: Vec<(PanelId, u16)> = Vec::new();
-    for panel in order {
-        let height = least(panel);
-        if height <= room {
-            room -= height;
-            chosen.push((panel, height));
-        }
-    }
-    share(&mut chosen, room, lab.focus);
-    chosen.sort_by_key(|(panel, _)| BY_PLACE.iter().position(|p| p == panel));
-    let mut y = body.y;
-    chosen
-        .into_iter()
-        .map(|(panel, height)| {
-            let rect = Rect { y, height, ..body };
-            y += height;
-            (panel, rect)
+        .map(|row| {
+            model.preferences.heights[row[0] as usize].unwrap_or(default_height(row[0], lab, body))
         })
-        .collect()
+        .collect();
+    // Remembered heights may come from a larger screen.
+    heights[0] = 0;
+    while heights.iter().sum::<u16>() > body.height - FIRST_ROW_MIN {
+        *heights.iter_mut().max().expect("there is a row") -= 1;
+    }
+    heights[0] = body.height - heights.iter().sum::<u16>();
+    let mut rest = body;
+    let place = |(row, height): (Vec<PanelId>, u16)| {
+        let area;
+        (area, rest) = split_top(rest, height);
+        let &[left, right] = &row[..] else {
+            return vec![(row[0], area)];
+        };
+        let percent = model.preferences.widths[left as usize].unwrap_or(LEFT_PERCENT);
+        let (left_area, right_area) = split_left(area, percent);
+        vec![(left, left_area), (right, right_area)]
+    };
+    LabLayout {
+        rows: rows.into_iter().zip(heights).map(place).collect(),
+    }
 }
 
-/// Gives the room that is left to the panel that uses it best.
-fn share(chosen: &mut [(PanelId, u16)], room: u16, focus: PanelId) {
-    let wishes = [
-        focus,
-        PanelId::Lag,
-        PanelId::Operations,
-        PanelId::Trace,
-        PanelId::Anomalies,
-        PanelId::Timeline,
-    ];
-    let winner = wishes
-        .into_iter()
-        .filter(|p| *p != PanelId::Nodes)
-        .find_map(|wish| chosen.iter().position(|(panel, _)| *panel == wish));
-    if let Some((_, height)) = chosen.get_mut(winner.unwrap_or(0)) {
-        *height += room;
+/// The lines that the first row keeps, whatever the user has chosen.
+const FIRST_ROW_MIN: u16 = 6;
+
+/// Adds panels in order of need while they fit.
+fn choose_rows(model: &Model, lab: &Lab, guest: Option<PanelId>, body: Rect) -> Vec<Vec<PanelId>> {
+    let is_wide = body.width >= WIDE;
+    let chosen = model.preferences.panels.as_deref();
+    let needs_room = |panel: &PanelId| matches!(panel, Storage | Sections);
+    let leading = guest.filter(|panel| needs_room(panel) || !is_wide || body.height < 24);
+    let wanted = match leading {
+        Some(Storage) if !is_wide => &[Timeline],
+        Some(panel) if needs_room(&panel) => &[Nodes, Timeline, Operations, Anomalies][..],
+        Some(_) => &[Operations, Timeline],
+        None => chosen.unwrap_or(&BY_NEED),
+    };
+    let fits = |rows: &[Vec<PanelId>]| {
+        let others = rows[1..].iter();
+        if chosen.is_some() && leading.is_none() {
+            return others.len() as u16 * HEIGHTS.start() + FIRST_ROW_MIN <= body.height;
+        }
+        let first = if leading == Some(Storage) {
+            17
+        } else {
+            (body.height / 5 * 2).max(10)
+        };
+        let lines: u16 = others.map(|row| default_height(row[0], lab, body)).sum();
+        lines + first.min(body.height - 3) <= body.height
+    };
+    let mut panels: Vec<PanelId> = guest.into_iter().collect();
+    for &panel in wanted {
+        panels.push(available(panel, lab));
+        if !fits(&group(&panels, leading, is_wide)) {
+            panels.pop();
+        }
     }
+    group(&panels, leading, is_wide)
+}
+
+/// Sorts panels into rows, with `leading` alone at the top.
+fn group(panels: &[PanelId], leading: Option<PanelId>, is_wide: bool) -> Vec<Vec<PanelId>> {
+    let mut rows: Vec<Vec<PanelId>> = leading.into_iter().map(|it| vec![it]).collect();
+    for template in ROWS {
+        let row: Vec<PanelId> = template
+            .iter()
+            .copied()
+            .filter(|panel| panels.contains(panel) && leading != Some(*panel))
+            .collect();
+        rows.extend(row.chunks(if is_wide { 2 } else { 1 }).map(<[_]>::to_vec));
+    }
+    rows
+}
+
+/// The panel itself, or its substitute: where no replica follows another, the protocol's panel replaces the lag chart.
+pub fn available(panel: PanelId, lab: &Lab) -> PanelId {
+    if panel == Lag && !lab.has_followers() {
+        Sections
+    } else {
+        panel
+    }
+}
+
+fn default_height(panel: PanelId, lab: &Lab, body: Rect) -> u16 {
+    match panel {
+        Diagram | Cluster | Storage => 13,
+        Nodes => (lab.view.nodes.len().min(6) as u16 + 3)
+            .min(body.height / 3)
+            .max(4),
+        Timeline => (body.height / 7).clamp(3, 6),
+        Lag | InFlight | Trace => (body.height / 5 + 1).clamp(5, 7),
+        Operations | Anomalies => (body.height / 5).clamp(5, 8),
+        Sections => (body.height / 4).clamp(5, 10),
+    }
+}
+
+/// The first `height` lines of an area, and the rest.
+pub fn split_top(area: Rect, height: u16) -> (Rect, Rect) {
+    let height = height.min(area.height);
+    let rest = Rect::new(area.x, area.y + height, area.width, area.height - height);
+    (Rect { height, ..area }, rest)
+}
+
+/// The left `percent` of an area, and the rest.
+pub fn split_left(area: Rect, percent: u16) -> (Rect, Rect) {
+    let width = (u32::from(area.width) * u32::from(percent) / 100) as u16;
+    (Rect { width, ..area }, indented(area, width))
+}
+
+/// An area without its first columns.
+pub fn indented(area: Rect, columns: u16) -> Rect {
+    let columns = columns.min(area.width);
+    Rect::new(area.x + columns, area.y, area.width - columns, area.height)
+}
+
+/// One line of an area; empty if there is no such line.
+pub fn row(area: Rect, index: u16) -> Rect {
+    split_top(split_top(area, index).1, 1).0
+}
+
+/// The area inside a frame.
+pub fn inside(frame: Rect) -> Rect {
+    frame.inner(Margin::new(1, 1))
+}
+
+/// An area with a free column on either side.
+pub fn padded(area: Rect) -> Rect {
+    area.inner(Margin::new(1, 0))
+}
+
+/// A window at the top of `area`, centred. It takes the whole width rather than leave slivers beside it.
+pub fn window(area: Rect, width: u16, height: usize) -> Rect {
+    let width = if width + 10 > area.width {
+        area.width
+    } else {
+        width
+    };
+    let height = height.min(usize::from(area.height)) as u16;
+    Rect::new(area.x + (area.width - width) / 2, area.y, width, height)
 }

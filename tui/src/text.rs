@@ -1,11 +1,21 @@
 //! Words and numbers in the width there is.
 
+use std::fmt::Write;
+
 use ratatui::text::{Line, Span as Piece};
+use seedbed_scenarios::report::{replay_command, shell_word};
 use seedbed_scenarios::visible;
 use seedbed_sim::{Instant, Span};
 
+mod pattern;
+
+pub use pattern::Pattern;
+
 /// How many columns a text takes.
 pub fn width(text: &str) -> usize {
+    if text.is_ascii() {
+        return text.len();
+    }
     Piece::raw(text).width()
 }
 
@@ -40,18 +50,6 @@ pub fn written_out<'a>(line: &'a Line<'_>) -> Line<'a> {
     written_out.style = line.style;
     written_out.alignment = line.alignment;
     written_out
-}
-
-/// In rows of fewer columns than this the names of guarantees are abbreviated.
-const ROOM_FOR_NAMES: usize = 90;
-
-/// A text with names of guarantees, for a row of so many columns: what is said after them counts for more than the ends of
-/// their names. The story tells them in full.
-pub fn abbreviated(text: &str, columns: usize) -> String {
-    match columns < ROOM_FOR_NAMES {
-        true => text.replace("-in-real-time", " (rt)"),
-        false => text.to_owned(),
-    }
 }
 
 /// The text cut or filled with spaces to exactly `columns`.
@@ -117,6 +115,75 @@ pub fn short(span: Span) -> String {
     format!("{whole}{point}{fraction} {unit}")
 }
 
+/// A count with its noun: `1 anomaly`, `2 anomalies`.
+pub fn counted(count: usize, one: &str, many: &str) -> String {
+    format!("{count} {}", if count == 1 { one } else { many })
+}
+
+/// Milliseconds with as many decimals as it takes to lose no nanosecond.
+pub fn exact_millis(at: Instant) -> String {
+    let nanos = at.as_nanos();
+    format!("{}.{:06}", nanos / 1_000_000, nanos % 1_000_000)
+        .trim_end_matches('0')
+        .trim_end_matches('.')
+        .to_owned()
+}
+
+/// A name for a file: the first words of a text, joined by hyphens.
+pub fn file_stem(text: &str) -> String {
+    let words: Vec<&str> = text
+        .split(|c: char| !c.is_alphanumeric())
+        .filter(|word| !word.is_empty())
+        .take(8)
+        .collect();
+    words.join("-").to_lowercase()
+}
+
+/// The command that opens a run in the lab.
+pub fn explore_command(
+    source: &str,
+    settings: &[String],
+    seed: u64,
+    at: Option<Instant>,
+) -> String {
+    let mut command = replay_command(source, seed);
+    for setting in settings {
+        let _ = write!(command, " --set {}", shell_word(setting));
+    }
+    if let Some(at) = at {
+        let _ = write!(command, " --at {}ms", exact_millis(at));
+    }
+    command
+}
+
+/// Reads a time such as `120ms` or `1.5s`.
+///
+/// # Errors
+/// If it is not a number with a unit.
+pub fn parse_span(text: &str) -> Result<Span, String> {
+    let wrong =
+        || "a time is a number with its unit: ns, us, ms or s, such as 120ms or 1.5s".to_owned();
+    let split = text.find(|c: char| c.is_alphabetic()).ok_or_else(wrong)?;
+    let (number, unit) = text.split_at(split);
+    let nanos_in_unit: u64 = match unit {
+        "ns" => 1,
+        "us" | "µs" => 1_000,
+        "ms" => 1_000_000,
+        "s" => 1_000_000_000,
+        _ => return Err(wrong()),
+    };
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let digits = |s: &str| s.len() <= 9 && s.chars().all(|c| c.is_ascii_digit());
+    if whole.is_empty() || !digits(whole) || !digits(fraction) {
+        return Err(wrong());
+    }
+    // At most nine digits each, so nothing here overflows.
+    let whole: u64 = whole.parse().map_err(|_| wrong())?;
+    let billionths: u64 = format!("{fraction:0<9}").parse().map_err(|_| wrong())?;
+    let part = billionths * nanos_in_unit / 1_000_000_000;
+    Ok(Span::from_nanos(whole * nanos_in_unit + part))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -130,13 +197,6 @@ mod tests {
         assert_eq!(fit("x", 0), "");
         assert_eq!(left("ab", 4), "ab  ");
         assert_eq!(right("日", 4), "  日");
-    }
-
-    #[test]
-    fn long_names_are_abbreviated_where_rows_are_narrow() {
-        let text = "read-your-writes-in-real-time is violated";
-        assert_eq!(abbreviated(text, 78), "read-your-writes (rt) is violated");
-        assert_eq!(abbreviated(text, 120), text);
     }
 
     #[test]

@@ -7,6 +7,7 @@ use std::fmt;
 use std::str::FromStr;
 
 use ratatui::style::{Color, Modifier, Style};
+use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::{NodeState, OperationState};
 
 /// A colour scheme.
@@ -55,6 +56,14 @@ impl Theme {
             Self::Light => self.style(Tint::Plain).bg(Color::Indexed(231)),
             Self::Mono => Style::new(),
         }
+    }
+
+    /// A line of tinted pieces.
+    pub fn line(self, pieces: impl IntoIterator<Item = (String, Tint)>) -> Line<'static> {
+        pieces
+            .into_iter()
+            .map(|(text, tint)| Span::styled(text, self.style(tint)))
+            .collect()
     }
 
     /// The style of a piece of text. It replaces the modifiers of whatever it is drawn over.
@@ -129,11 +138,16 @@ pub fn operation_state(state: OperationState) -> (&'static str, &'static str, Ti
     }
 }
 
-/// The glyph and tint of an expectation: met, not met, not yet to be judged.
-pub fn expectation(met: Option<bool>) -> (&'static str, Tint) {
-    match met {
-        Some(true) => ("✓", Tint::Good),
-        Some(false) => ("✗", Tint::Bad),
-        None => ("·", Tint::Dim),
+/// What to say of a run with this many anomalies.
+pub fn verdict(anomalies: usize) -> (String, Tint) {
+    match anomalies {
+        0 => ("✓ no anomalies".to_owned(), Tint::Good),
+        _ => (
+            format!(
+                "! {}",
+                crate::text::counted(anomalies, "anomaly", "anomalies")
+            ),
+            Tint::Bad,
+        ),
     }
 }

@@ -53,10 +53,10 @@ describe("the lab in the page", () => {
         assert.match(await lab.text(), /70\.000 ms/);
         await lab.display.focus();
         await lab.press("Tab", "Tab", "Shift+Tab", "c", ">", "ArrowRight", "ArrowRight", "ArrowLeft");
-        assert.match(await lab.text(), /× down/);
+        assert.match(await lab.text(), /× follower-1/);
         assert.equal(await lab.digest(), nativeDigest("jc>llh"));
         await lab.press("s", "End");
-        assert.equal(await lab.digest(), nativeDigest("sG"));
+        assert.equal(await lab.digest(), nativeDigest("jcsG"));
         await lab.press("?");
         assert.match(await lab.text(), /In the lab/);
         await lab.press("Escape", "Escape");
@@ -73,14 +73,14 @@ describe("the lab in the page", () => {
         const runDigest = (scenario) => JSON.parse(seedbed("run", scenario, "--format", "json")).digest;
         assert.equal(await lab.digest(), runDigest(SCENARIO));
         await lab.button("Catalog").click();
-        await lab.press(..."/ddia/5-5", "Enter", "Enter", "G");
+        await lab.press(..."/ddia/5-5", "Enter", "G");
         assert.equal(await lab.digest(), runDigest("ddia/5-5"));
         await lab.button("Reset").click();
         assert.equal(await lab.digest(), nativeDigest(""));
     }));
 
     test("takes clicks and the wheel, and reads in both themes", () => withLab(DESKTOP, async (lab, page) => {
-        await page.mouse.click(...await lab.locate("follower"));
+        await page.mouse.click(...await lab.locate("follower-1"));
         await page.mouse.wheel(0, 100);
         await page.evaluate(() => new Promise(requestAnimationFrame));
         await lab.button("crash").click();
@@ -99,7 +99,7 @@ describe("the lab in the page", () => {
 
     test("works by touch on a phone, and follows its rotation", () => withLab(PHONE, async (lab, page) => {
         assert.equal((await lab.text()).indexOf("\n"), 60);
-        await page.touchscreen.tap(...await lab.locate("follower"));
+        await page.touchscreen.tap(...await lab.locate("follower-1"));
         for (const label of ["crash", "step"]) await lab.button(label).tap();
         await lab.figure.locator("select").selectOption({ label: await lab.text("option:has-text('(>)')") });
         assert.equal(await lab.digest(), nativeDigest("jcl>"));

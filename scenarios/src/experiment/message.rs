@@ -25,11 +25,11 @@ impl BranchPoint<'_> {
             .filter(|it| in_flight[*it] == *message)
             .nth(twins_ahead)
             .ok_or("the message arrives or is lost at this instant; go back to an earlier time")?;
-        let ahead = || {
-            in_flight[..position]
-                .iter()
-                .filter(|it| (it.from, it.to) == (from, to))
-        };
+        let on_link: Vec<&MessageView> = in_flight[..=position]
+            .iter()
+            .filter(|it| (it.from, it.to) == (from, to))
+            .collect();
+        let ahead = on_link.len() - 1;
 
         let scenario = self.variant.scenario();
         let network = &scenario.configuration_at(self.view.now).network;
@@ -40,32 +40,43 @@ impl BranchPoint<'_> {
             );
         }
         let is_delivery = action == MessageAction::DeliverNow;
-        if is_delivery
-            && is_connection
-            && let Some(first) = ahead().next()
-        {
-            return Err(format!(
-                "a connection delivers in order; first deliver or drop the {} that left at {}",
-                first.kind,
-                first.left_at.since(Instant::ZERO)
-            ));
-        }
-
-        let mut kinds = scenario.cluster.protocol.message_kinds().iter();
-        let kind = kinds.find(|it| **it == message.kind);
-        let selector = MessageSelector {
-            from,
-            to,
-            kind: Kind(kind.ok_or("a scenario file cannot name this kind of message")?),
-            number: 1 + ahead().filter(|it| it.kind == message.kind).count() as u32,
+        let select = |index: usize| -> Result<MessageSelector, String> {
+            let name = &on_link[index].kind;
+            let kind = scenario
+                .cluster
+                .protocol
+                .message_kinds()
+                .iter()
+                .find(|it| *it == name);
+            Ok(MessageSelector {
+                from,
+                to,
+                kind: Kind(kind.ok_or("a scenario file cannot name this kind of message")?),
+                number: on_link[..=index]
+                    .iter()
+                    .filter(|it| it.kind == *name)
+                    .count() as u32,
+            })
         };
-        let table = self.change_table(ChangeAction::Message(selector, action));
-        let variant = self.variant.append("change", vec![table])?;
+        // A connection delivers in order, so the messages ahead come along.
+        let first = if is_delivery && is_connection {
+            0
+        } else {
+            ahead
+        };
+        let tables = (first..=ahead)
+            .map(|index| Ok(self.change_table(ChangeAction::Message(select(index)?, action))))
+            .collect::<Result<_, String>>()?;
+        let variant = self.variant.append("change", tables)?;
         let is_unsent = is_delivery && message.left_at > self.instant();
-        let remark = is_unsent.then(|| "as soon as it leaves".to_owned());
+        let remark = if first < ahead {
+            Some(format!("with {ahead} ahead of it"))
+        } else {
+            is_unsent.then(|| "as soon as it leaves".to_owned())
+        };
         let mut applied = self.applied(
             variant,
-            &describe_interception(scenario, &selector, action),
+            &describe_interception(scenario, &select(ahead)?, action),
             remark,
         );
         if is_unsent {

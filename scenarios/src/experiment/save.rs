@@ -18,16 +18,11 @@ const HEADER_END: &str = "# Replay: ";
 const BULLET: &str = "#   - ";
 
 impl Variant {
-    /// [`to_file_named`](Self::to_file_named), with `FILE` in place of the file's name.
-    pub fn to_file(&self, finished: &dyn Session, changes: &[String]) -> String {
-        self.to_file_named("FILE", finished, changes)
-    }
-
     /// The text to save as `path`. `finished` is a finished run of this variant, and `changes` describe what led to it.
     ///
     /// A header lists the changes, the seed, the digest and the replay command. Expectations that the run does not meet are
     /// updated to its outcome, or removed if it has none. Suggestions that fail or change nothing are removed.
-    pub fn to_file_named(&self, path: &str, finished: &dyn Session, changes: &[String]) -> String {
+    pub fn to_file(&self, path: &str, finished: &dyn Session, changes: &[String]) -> String {
         let report = finished.outcome();
         let mut saved = self.clone();
         for edits in [
@@ -36,6 +31,12 @@ impl Variant {
         ] {
             // The run must be saved even if its file cannot be tidied, for example because it would exceed a limit.
             saved = saved.edit(&edits).unwrap_or(saved);
+        }
+        // Added lines end in LF, so a file with CRLF would have both.
+        if let Ok(uniform) = saved.with_text(&saved.text.replace("\r\n", "\n"))
+            && uniform.scenario == saved.scenario
+        {
+            saved = uniform;
         }
         let (old_header, body) = split_header(saved.text());
         let mut lines: Vec<String> = old_header
@@ -73,9 +74,17 @@ impl Variant {
     fn suggestion_edits(&self) -> Vec<String> {
         let applies = |set: &[String]| self.edit(set).is_ok_and(|it| it.scenario != self.scenario);
         let suggestions = self.scenario.suggestions.iter().enumerate().rev();
+        // `try` proposes the first suggestion in prose.
+        let is_try_stale = !self.scenario.try_next.is_empty()
+            && self
+                .scenario
+                .suggestions
+                .first()
+                .is_some_and(|it| !applies(&it.set));
         suggestions
             .filter(|(_, it)| !applies(&it.set))
             .map(|(index, _)| format!("suggestion.{}=", index + 1))
+            .chain(is_try_stale.then(|| "try=".to_owned()))
             .collect()
     }
 

@@ -9,7 +9,7 @@ use seedbed_protocols::storage;
 #[derive(Clone, Copy, Debug)]
 pub(crate) enum Bug {
     /// In a replication protocol: a value of that protocol's `Planted` type.
-    Replication(&'static dyn Any),
+    Replication(&'static (dyn Any + Send + Sync)),
     /// In the storage engine of every replica.
     Storage(storage::Planted),
 }

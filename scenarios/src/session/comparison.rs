@@ -143,7 +143,7 @@ fn measures(reports: &[Report; 2], messages: [Option<u64>; 2]) -> Vec<PairView> 
         both(&|it| Some(it.loss?.lost)),
     ));
     rows.extend(cost(
-        "longest outage",
+        "longest client outage",
         Unit::Time,
         both(&|it| Some(it.availability.longest_outage_ns)),
     ));

@@ -418,7 +418,7 @@ impl Driver {
         match closed {
             // Its turn may have come and gone during the step.
             Some(Arrivals::Closed { .. }) if step.is_some() => {
-                self.plan(now, Planned::Turn(client))
+                self.plan(now, Planned::Turn(client));
             }
             Some(Arrivals::Closed { think }) => {
                 let refused = self.clients[client].begun_at == now;

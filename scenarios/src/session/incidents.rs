@@ -76,7 +76,18 @@ impl Collector<'_> {
         if let (IncidentKind::StaleRead, Some(read)) = (moment.kind, moment.operation) {
             self.add_split_brain(read);
         }
-        let incident = self.add(moment, &finding.summary);
+        // These checkers describe the final contents, which may be far from those at the incident.
+        let describes_the_end = matches!(
+            checker_name(&finding.guarantee),
+            "durability" | "convergence" | "no-duplicated-effect"
+        ) && moment.event.at < finding.at
+            && !finding.summary.contains(" end");
+        let prefix = if describes_the_end {
+            "in the end, "
+        } else {
+            ""
+        };
+        let incident = self.add(moment, &format!("{prefix}{}", finding.summary));
         if !incident.guarantees.contains(&finding.guarantee) {
             incident.guarantees.push(finding.guarantee.clone());
         }

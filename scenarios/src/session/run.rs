@@ -50,7 +50,8 @@ pub(super) struct Run<P: Hosted> {
     core: Arc<Core<P>>,
     checkpoints: Checkpoints<Core<P>>,
     journal: Vec<Journal>,
-    view_cache: RefCell<ViewCache>,
+    /// Forks inherit it, because the lab moves by forking.
+    view_cache: RefCell<Arc<ViewCache>>,
 }
 
 impl<P: Hosted> Clone for Run<P> {
@@ -60,7 +61,7 @@ impl<P: Hosted> Clone for Run<P> {
             core: Arc::clone(&self.core),
             checkpoints: self.checkpoints.clone(),
             journal: self.journal.clone(),
-            view_cache: RefCell::default(),
+            view_cache: self.view_cache.clone(),
         }
     }
 }
@@ -273,7 +274,7 @@ impl<P: Hosted> Session for Run<P> {
             &self.plan,
             &self.core,
             window,
-            &mut self.view_cache.borrow_mut(),
+            Arc::make_mut(&mut self.view_cache.borrow_mut()),
         )
     }
 

@@ -9,7 +9,7 @@ use seedbed_sim::{Instant, NodeId, Span};
 use super::lags::Lags;
 use crate::view::{LagSeries, Window};
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub(super) struct ViewCache {
     /// The edges of the columns in `lag`.
     edges: Vec<Instant>,
@@ -29,7 +29,7 @@ pub(super) struct DiskVersion {
     pub(super) fault_changes: usize,
 }
 
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct LagColumns {
     entries: Vec<Option<u64>>,
     bytes: Vec<Option<u64>>,

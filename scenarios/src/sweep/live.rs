@@ -1,6 +1,8 @@
 //! A sweep that is watched while it runs.
 
+use super::run::ENDS;
 use super::{Header, Line, Outcome, Tally, text};
+use crate::report::text::measure_title;
 use crate::view::{FailingSeedView, GuaranteeCountView, HistogramView, SweepView};
 
 const SHORTEST_MAX: usize = 3;
@@ -8,7 +10,7 @@ const BINS_MAX: u64 = 20;
 
 /// Takes lines in any order and shows what they add up to.
 ///
-/// Here a seed fails if it violates a guarantee. Expectations play no part, because they describe the scenario as it was
+/// Here a seed fails if it violates a guarantee or breaks off. Expectations play no part, because they describe the scenario as it was
 /// before the lab changed it.
 #[derive(Clone, Debug)]
 pub struct LiveSweep {
@@ -35,6 +37,12 @@ impl LiveSweep {
             .iter()
             .filter(|(_, outcome)| *outcome == Outcome::Violated)
             .map(|(check, _)| check.clone())
+            .chain(
+                line.unmet
+                    .iter()
+                    .filter(|it| *it == ENDS)
+                    .map(|_| line.ended.clone()),
+            )
             .collect();
         if violated.is_empty() {
             return;
@@ -73,7 +81,7 @@ impl LiveSweep {
             .map(|(row, spread)| HistogramView {
                 min: text::quantity(&row, spread.min()),
                 max: text::quantity(&row, row.max),
-                measure: row.measure,
+                measure: measure_title(&row.measure).to_owned(),
                 bins: spread.bins(BINS_MAX),
             });
         SweepView {

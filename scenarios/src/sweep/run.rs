@@ -9,7 +9,7 @@ use crate::session::Session;
 use crate::session::determinism::{self, Difference};
 
 /// What is expected of every run.
-const ENDS: &str = "the run comes to its end";
+pub(super) const ENDS: &str = "the run comes to its end";
 /// What is expected where it is checked.
 const SAME: &str = "the same seed gives the same run";
 

@@ -21,8 +21,8 @@ pub struct DiagramQuery {
     pub columns: u16,
     /// The height of the drawing area.
     pub rows: u16,
-    /// How many lanes to skip if not all fit.
-    pub first_lane: usize,
+    /// A node that gets a lane even if not all fit, provided that it passes the filter.
+    pub node: Option<NodeId>,
 }
 
 /// A space-time diagram that ends at the present.

@@ -24,7 +24,7 @@ pub struct FailingSeedView {
     pub events: u64,
     /// The seed.
     pub seed: u64,
-    /// The guarantees that it violated.
+    /// The guarantees that it violated, and why it broke off if it did.
     pub violated: Vec<String>,
 }
 

@@ -150,7 +150,8 @@ fn a_connection_keeps_its_order_when_a_message_is_intercepted() {
     let start = small("link = [{ from = 'leader', to = 'follower-1', delay = '150ms' }]").at(400);
     let times = |branch: &Branch| -> Vec<_> { replication(branch).iter().map(|it| it.1).collect() };
     let (before, count) = (replication(&start), times(&start).len());
-    start.refuses(&message(before[1].0, MessageAction::DeliverNow), "in order");
+    let delivered = start.change(&message(before[1].0, MessageAction::DeliverNow));
+    assert_eq!(times(&delivered), times(&start)[2..]);
 
     let held = start.change(&message(before[0].0, HOLD));
     assert_eq!(

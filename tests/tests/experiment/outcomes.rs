@@ -21,7 +21,7 @@ fn save(branch: Branch) -> Branch {
         run,
         description,
     } = branch.finished();
-    let saved = Branch::of_text(&variant.to_file_named("my run.toml", &*run, &[description]));
+    let saved = Branch::of_text(&variant.to_file("my run.toml", &*run, &[description]));
     let report = saved.run.outcome();
     assert_eq!(report.exit_status(), 0, "{}", saved.variant.text());
     assert_eq!(report.digest, run.outcome().digest);
@@ -36,6 +36,9 @@ fn a_saved_branch_expects_what_it_does() {
     let (old, new) = (start.variant.scenario(), saved.variant.scenario());
     assert_eq!(new.expectations.len(), old.expectations.len());
     assert!(new.suggestions.len() < old.suggestions.len());
+    assert_eq!(new.try_next, "", "it proposed this very change");
+    let with_crlf = Branch::of_text(&start.variant.text().replace('\n', "\r\n"));
+    assert!(!save(with_crlf).variant.text().contains('\r'));
 
     let again = save(saved.at(11).change(&from_now(&["routing=any-follower"])));
     for once in [

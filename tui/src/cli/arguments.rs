@@ -15,8 +15,9 @@ use seedbed_scenarios::report::WIDTH_MIN;
 use seedbed_scenarios::sweep::{Seeds, Shard};
 use seedbed_sim::Span;
 
-use super::{compare, course, exit, predict, shrink, store};
+use super::{compare, course, exit, explore, predict, shrink, store};
 use crate::layout::{SMALLEST, Size};
+use crate::text::parse_span;
 
 const EXAMPLES: &str = "Examples:
   seedbed                        choose a scenario and watch it
@@ -220,10 +221,12 @@ pub enum Command {
         #[arg(long, value_enum, default_value_t)]
         format: Format,
     },
-    /// Watch a scenario in the terminal: play it, step back and forth, and inject faults
+    /// Watch a scenario in the terminal: see what goes wrong, ask why, and change it
     #[command(after_help = "Examples:
   seedbed explore ddia/5-3
-  seedbed explore my.toml --seed 7
+  seedbed explore my.toml --seed 7 --at 120ms
+  seedbed explore ddia/5-3 --set routing=leader
+  seedbed explore ddia/5-3 --plain
 
 Press ? in the lab to list all keys.")]
     Explore {
@@ -233,6 +236,9 @@ Press ? in the lab to list all keys.")]
         /// Which seed
         #[command(flatten)]
         seed: Seed,
+        /// What to change, and how to show it
+        #[command(flatten)]
+        options: explore::Options,
     },
     /// Reduce a run to a minimal scenario that violates the same check, and explain why
     #[command(
@@ -267,7 +273,7 @@ Press ? in the lab to list all keys.")]
         /// The screen size in columns and lines
         #[arg(long, value_name = "WIDTHxHEIGHT", default_value = "120x40", value_parser = parse_size)]
         size: Size,
-        /// Keys to press before drawing
+        /// Keys to press before drawing; ⏎ stands for Enter and ⎋ for Esc
         #[arg(long, value_name = "KEYS", default_value = "")]
         keys: String,
         /// The file to write (default: standard output)
@@ -593,7 +599,11 @@ fn parse_width(text: &str) -> Result<usize, String> {
         .ok_or_else(|| format!("expected a number of columns, at least {WIDTH_MIN}"))
 }
 
-fn parse_size(text: &str) -> Result<Size, String> {
+/// Reads a screen size such as `120x40`.
+///
+/// # Errors
+/// If it is malformed, or too small or large to draw.
+pub fn parse_size(text: &str) -> Result<Size, String> {
     let wrong = || {
         let (width, height) = (SMALLEST.width, SMALLEST.height);
         format!("a size is columns and lines, such as 120x40, from {width}x{height} to 1000x1000")
@@ -614,32 +624,6 @@ fn parse_theme(text: &str) -> Result<Theme, String> {
         "dark" => Ok(Theme::Dark),
         _ => Err("a theme is auto, light or dark".to_owned()),
     }
-}
-
-pub(super) fn parse_span(text: &str) -> Result<Span, String> {
-    let wrong =
-        || "a time is a number with its unit: ns, us, ms or s, such as 120ms or 1.5s".to_owned();
-    let split = text
-        .find(|c: char| c.is_ascii_alphabetic())
-        .ok_or_else(wrong)?;
-    let (number, unit) = text.split_at(split);
-    let nanos_in_unit: u64 = match unit {
-        "ns" => 1,
-        "us" => 1_000,
-        "ms" => 1_000_000,
-        "s" => 1_000_000_000,
-        _ => return Err(wrong()),
-    };
-    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
-    let digits = |s: &str| s.len() <= 9 && s.chars().all(|c| c.is_ascii_digit());
-    if whole.is_empty() || !digits(whole) || !digits(fraction) {
-        return Err(wrong());
-    }
-    // At most nine digits each, so nothing here overflows.
-    let whole: u64 = whole.parse().map_err(|_| wrong())?;
-    let billionths: u64 = format!("{fraction:0<9}").parse().map_err(|_| wrong())?;
-    let part = billionths * nanos_in_unit / 1_000_000_000;
-    Ok(Span::from_nanos(whole * nanos_in_unit + part))
 }
 
 #[cfg(test)]

@@ -6,6 +6,7 @@ pub mod compare;
 pub mod course;
 mod draw;
 pub mod exit;
+pub mod explore;
 pub mod output;
 pub mod predict;
 mod progress;
@@ -22,26 +23,16 @@ use std::process::ExitCode;
 
 use anyhow::bail;
 use clap::{CommandFactory, Parser};
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
 use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::file::{self, Diagnostic, Scenario, ScenarioErrors};
-use seedbed_scenarios::session::{self, Keep, Session, determinism};
+use seedbed_scenarios::file::{self, Diagnostic, ScenarioErrors};
+use seedbed_scenarios::session::{self, Keep, determinism};
 use seedbed_scenarios::sweep::{Repeat, Until};
 use seedbed_scenarios::visible;
-use seedbed_sim::{Instant, Seed, Span};
+use seedbed_sim::Seed;
 use serde::Serialize;
 
-use crate::actions::Key;
 use crate::crash;
-use crate::draw::draw as draw_screen;
-use crate::host::{Flow, Host, Library};
-use crate::layout::Size;
-use crate::model::{Entry, Model};
-use crate::picture;
-use crate::run;
-use crate::theme::Theme;
-use crate::update::Input;
+use crate::model::Entry;
 
 pub use draw::diagram;
 
@@ -107,8 +98,12 @@ fn colours_are_wanted() -> bool {
 
 fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
     match command {
-        None => explore(None),
-        Some(Command::Explore { which, seed }) => explore(Some((&which.scenario, seed.seed))),
+        None => explore::browse().map(|()| Exit::Done),
+        Some(Command::Explore {
+            which,
+            seed,
+            options,
+        }) => explore::explore(&which.scenario, seed.seed, &options).map(|()| Exit::Done),
         Some(Command::List { format }) => list(format),
         Some(Command::Show { which, settings }) => {
             let source = Source::find(&which.scenario)?;
@@ -210,7 +205,7 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
             force,
         }) => {
             let out = out.map(|path| OutputFile::new(&path, force)).transpose()?;
-            let svg = draw_picture(&which.scenario, seed.seed, at, size, &keys)?;
+            let svg = explore::draw_picture(&which.scenario, seed.seed, at, size, &keys)?;
             match out {
                 Some(file) => file.write(|w| w.write_all(svg.as_bytes()))?,
                 None => print_exactly(&svg)?,
@@ -250,7 +245,10 @@ struct List {
 }
 
 fn list(format: Format) -> anyhow::Result<Exit> {
-    let entries = Scenarios::default().entries();
+    let entries: Vec<Entry> = CATALOG
+        .iter()
+        .map(|entry| Entry::new(entry.name, &entry.load()))
+        .collect();
     let text = match format {
         Format::Text => {
             let width = entries.iter().map(|e| e.name.len()).max().unwrap_or(0);
@@ -312,111 +310,4 @@ fn report(
         })?;
     }
     source.print(report, format, layout)
-}
-
-fn explore(which: Option<(&str, u64)>) -> anyhow::Result<Exit> {
-    if !io::stdin().is_terminal() || !io::stdout().is_terminal() {
-        bail!("this needs a terminal; `seedbed list` and `seedbed run SCENARIO` work without one");
-    }
-    let theme = if colours_are_wanted() {
-        Theme::Dark
-    } else {
-        Theme::Mono
-    };
-    let size = Size {
-        width: 80,
-        height: 24,
-    };
-    let (model, host) = match which {
-        None => {
-            let library = Scenarios::default();
-            (
-                Model::new(library.entries(), size, theme),
-                Host::new(library),
-            )
-        }
-        Some((argument, seed)) => open(argument, seed, size, theme)?,
-    };
-    run::run(model, host)?;
-    Ok(Exit::Done)
-}
-
-/// The interface with a run open in it.
-pub(crate) fn open(
-    argument: &str,
-    seed: u64,
-    size: Size,
-    theme: Theme,
-) -> anyhow::Result<(Model, Host<Scenarios>)> {
-    let source = Source::find(argument)?;
-    let name = source.name();
-    let library = Scenarios {
-        own: Some((name.clone(), source.load()?)),
-    };
-    let mut model = Model::new(library.entries(), size, theme);
-    model.came_from_catalog = false;
-    let mut host = Host::new(library);
-    crash::watch(&name, seed);
-    host.open(&mut model, &name, seed)
-        .map_err(anyhow::Error::msg)?;
-    Ok((model, host))
-}
-
-/// The screen of `seedbed explore` as an SVG: scenario `argument` (a name from the catalog, or a file) at virtual time `at`, or
-/// at its end, after `keys` were pressed.
-///
-/// # Errors
-/// When there is no such scenario, its file is wrong, or a key leaves the program.
-pub fn draw_picture(
-    argument: &str,
-    seed: u64,
-    at: Option<Span>,
-    size: Size,
-    keys: &str,
-) -> anyhow::Result<String> {
-    let (mut model, mut host) = open(argument, seed, size, Theme::Dark)?;
-    host.seek(&mut model, at.map(|at| Instant::ZERO + at));
-    for key in keys.chars() {
-        if host.send(&mut model, Input::Key(Key::Char(key))) == Flow::Leave {
-            bail!("the key {key:?} leaves Seedbed, so there is no screen to draw");
-        }
-    }
-    let mut terminal = Terminal::new(TestBackend::new(size.width, size.height))?;
-    terminal.draw(|frame| draw_screen(&model, frame))?;
-    let title = model.lab.map_or("Seedbed".to_owned(), |lab| {
-        format!(
-            "{}, seed {}, at {}",
-            lab.view.scenario, lab.view.seed, lab.view.now
-        )
-    });
-    Ok(picture::svg(terminal.backend().buffer(), &title))
-}
-
-/// The catalog, and a scenario of the person's own where they named one. That is read once, so that every seed of it runs
-/// the same file.
-#[derive(Default)]
-pub(crate) struct Scenarios {
-    own: Option<(String, Scenario)>,
-}
-
-impl Library for Scenarios {
-    fn entries(&self) -> Vec<Entry> {
-        CATALOG.iter().map(Entry::from).collect()
-    }
-
-    fn open(&self, source: &str, seed: u64) -> Result<Box<dyn Session>, String> {
-        let own = self.own.as_ref().filter(|(name, _)| name == source);
-        let scenario = match own {
-            Some((_, scenario)) => scenario.clone(),
-            None => Source::find(source)
-                .and_then(|s| s.load())
-                .map_err(|e| format!("{e:#}"))?,
-        };
-        Ok(session::open(
-            source,
-            scenario,
-            Seed(seed),
-            Keep::Everything,
-        ))
-    }
 }

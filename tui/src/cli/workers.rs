@@ -1,4 +1,4 @@
-//! The worker threads of sweeps, comparisons and shrinking: the one place where many worlds run at once.
+//! The worker threads of sweeps, comparisons, shrinking and the lab: the one place where many worlds run at once.
 //!
 //! Each world runs on one thread from its beginning to its end, and shares nothing with the others, so threads can't
 //! change what comes of it. What they do change is the order in which runs are finished; an [`Order`] takes that away
@@ -16,6 +16,8 @@ use rayon::prelude::*;
 use seedbed_scenarios::search::shrink::Hands;
 use seedbed_scenarios::sweep::{Order, Ran, Seeds, Until};
 
+use crate::host::Job;
+
 /// Runs candidates for a shorter run on all processors. Which of them is taken does not hang on how many these are.
 pub(super) struct Many;
 
@@ -26,6 +28,15 @@ impl Hands for Many {
             .by_exponential_blocks()
             .find_first(|index| test(*index))
     }
+}
+
+/// Runs a job of the lab on a new thread, which unparks this one when it is done.
+pub(super) fn in_background(mut job: Job) {
+    let caller = thread::current();
+    thread::spawn(move || {
+        while job() {}
+        caller.unpark();
+    });
 }
 
 /// How many threads to use: so many as were asked for, or as there are processors.

@@ -122,7 +122,9 @@ impl Key {
                 }
                 return;
             }
-            at.x += canvas.text(at, code, kind_tint(*kind)) + 1;
+            at.x += canvas.text(at, code, kind_tint(*kind));
+            // Without it, the key reads like the hints for the keyboard.
+            at.x += canvas.text(at, "=", Tint::Dim);
             at.x += canvas.text(at, kind.name, Tint::Dim) + 2;
         }
     }

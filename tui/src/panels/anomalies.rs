@@ -1,79 +1,100 @@
-//! The guarantees that fell, as they are found, and what the scenario expects.
+//! What goes wrong in the whole run, including what lies ahead.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::text::{Line, Span};
 
-use super::{first_shown, put};
-use crate::model::{Lab, Model};
+use super::{Panel, PanelId, marker};
+use crate::canvas::{Canvas, Target};
+use crate::layout;
+use crate::model::{Lab, Model, RowsQuery};
 use crate::text;
-use crate::theme::{self, Tint};
+use crate::theme::Tint;
 
-pub(super) fn aside(lab: &Lab) -> String {
-    let ahead = lab.known.len() - lab.view.anomalies.len().min(lab.known.len());
-    match (lab.view.anomalies.len(), ahead) {
-        (0, 0) => "none so far".to_owned(),
-        (now, 0) => format!("{now} so far, enter tells the story"),
-        (now, ahead) => format!("{now} so far, {ahead} ahead"),
-    }
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::Anomalies,
+    title: "Anomalies",
+    about: "Each moment at which something goes wrong. Enter goes to the selected one and explains it.",
+    legend: || {
+        vec![
+            ("!", "it has happened"),
+            ("·", "it lies ahead; n goes there"),
+        ]
+    },
+    aside: |lab| match lab.incidents().len() {
+        0 => String::new(),
+        count => format!("{} of {count} so far · w asks why", lab.incidents_passed()),
+    },
+    line_count: |_, lab, _| matches(lab).map_or(lab.incidents().len(), <[_]>::len),
+    draw,
+};
+
+fn matches(lab: &Lab) -> Option<&[usize]> {
+    lab.list(PanelId::Anomalies).matches.as_deref()
 }
 
-pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
-    let room = usize::from(area.height);
-    let shown = lab.known.len().min(room);
-    let first = first_shown(lab.anomaly, lab.known.len(), shown);
-    for (row, (index, anomaly)) in lab
-        .known
-        .iter()
-        .enumerate()
-        .skip(first)
-        .take(shown)
-        .enumerate()
-    {
-        let ahead = anomaly.step > lab.view.step;
-        let selected = index == lab.anomaly;
-        let summary = if ahead { Tint::Dim } else { Tint::Plain };
-        let line = Line::from(vec![
-            Span::styled(
-                if selected { "► " } else { "  " },
-                model.theme.style(Tint::Accent),
-            ),
-            Span::styled(
-                format!("{} ", text::right(&text::millis(anomaly.at), 8)),
-                model.theme.style(Tint::Dim),
-            ),
-            Span::styled(
-                format!(
-                    "{} {} ",
-                    if ahead { "ahead:" } else { "!" },
-                    text::abbreviated(&anomaly.guarantee, usize::from(area.width))
-                ),
-                model.theme.style(if ahead { Tint::Dim } else { Tint::Bad }),
-            ),
-            Span::styled(anomaly.summary.clone(), model.theme.style(summary)),
-        ]);
-        put(frame, area, row as u16, &line);
-    }
-    draw_expectations(model, lab, shown, area, frame);
+/// The line of the selected anomaly among those that match the search.
+pub fn selected_line(lab: &Lab) -> usize {
+    matches(lab).map_or(lab.incident, |it| {
+        it.partition_point(|index| *index < lab.incident)
+    })
 }
 
-/// What the scenario expects, at the foot, as far as there is room.
-fn draw_expectations(model: &Model, lab: &Lab, taken: usize, area: Rect, frame: &mut Frame<'_>) {
-    let room = usize::from(area.height) - taken;
-    let count = lab.view.expectations.len().min(room);
-    let first = usize::from(area.height) - count;
-    for (row, expectation) in lab.view.expectations.iter().take(count).enumerate() {
-        let (glyph, tint) = theme::expectation(expectation.met);
-        let line = Line::from(vec![
-            Span::styled(format!("{glyph} "), model.theme.style(tint)),
-            Span::styled(
-                format!(
-                    "expected: {}",
-                    text::abbreviated(&expectation.text, usize::from(area.width))
-                ),
-                model.theme.style(Tint::Dim),
-            ),
+/// The list, with the selected anomaly's summary below its line.
+fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+    let incidents = lab.incidents();
+    let Some(selected) = incidents.get(lab.incident) else {
+        if let Some(why) = lab.breakdown() {
+            return canvas.paragraph(area, &why, Tint::Bad);
+        }
+        return match lab.outcome {
+            Some(_) => canvas.paragraph(area, "✓ No anomalies in this run.", Tint::Good),
+            None => canvas.paragraph(area, "The run has not been checked yet.", Tint::Dim),
+        };
+    };
+    let needed = text::wrap(&selected.summary, usize::from(area.width - 4)).len();
+    let summary_lines = needed.min(usize::from(area.height - 1)) as u16;
+    let query = RowsQuery {
+        cursor: Some(selected_line(lab)),
+        room: usize::from(area.height - summary_lines),
+        matches: lab.list(PanelId::Anomalies).matches.clone(),
+    };
+    let rows = query.fetch(incidents.len(), Some);
+    let passed = lab.incidents_passed();
+    let mut rest = area;
+    for (position, &index) in (rows.first..).zip(&rows.items) {
+        let incident = &incidents[index];
+        let (glyph, tint) = if index < passed {
+            ('!', Tint::Bad)
+        } else {
+            ('·', Tint::Dim)
+        };
+        let mut line = canvas.theme.line([
+            (marker(index == lab.incident).to_owned(), Tint::Accent),
+            (format!("{:>8} ms ", text::millis(incident.at)), Tint::Dim),
+            (format!("{glyph} {}", incident.title), tint),
+            (format!("  {}", incident.guarantees.join(", ")), Tint::Dim),
         ]);
-        put(frame, area, (first + row) as u16, &line);
+        if line.width() > usize::from(area.width) {
+            line.spans.pop();
+        }
+        let below = if index == lab.incident {
+            summary_lines
+        } else {
+            0
+        };
+        let entry;
+        (entry, rest) = layout::split_top(rest, 1 + below);
+        canvas.put(entry, 0, &line);
+        let summary = layout::indented(layout::split_top(entry, 1).1, 4);
+        canvas.paragraph(
+            summary,
+            &incident.summary,
+            if index < passed {
+                Tint::Plain
+            } else {
+                Tint::Dim
+            },
+        );
+        canvas.targets.push((entry, Target::Line(position)));
     }
+    canvas.more(area, rows.first..rows.first + rows.items.len(), rows.total);
 }

@@ -13,6 +13,17 @@ pub fn cell(value: u64, most: u64, row: u16, rows: u16) -> &'static str {
     EIGHTHS[here as usize]
 }
 
+/// As [`cell`], but a full bar leaves a quarter of its top line free, so that it does not touch the chart above.
+pub fn stacked_cell(value: u64, most: u64, row: u16, rows: u16) -> &'static str {
+    let quarters = u64::from(rows) * 4;
+    cell(
+        value.saturating_mul(quarters - 1),
+        most.saturating_mul(quarters),
+        row,
+        rows,
+    )
+}
+
 /// The column of a plot in which a value of `0..=most` falls.
 pub fn place(value: u64, most: u64, columns: u16) -> u16 {
     let scaled = u128::from(value.min(most)) * u128::from(columns) / u128::from(most.max(1));

@@ -1,11 +1,10 @@
 //! Rows of boxes, and facts below them: what the panels of storage and of sections share.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::{BarsView, Cell, Columns, PartKind, RowView};
 
-use super::put;
+use crate::canvas::Canvas;
 use crate::model::Model;
 use crate::text;
 use crate::theme::Tint;
@@ -33,7 +32,7 @@ pub(super) fn legend(bars: &BarsView) -> String {
     words.join("; ")
 }
 
-pub(super) fn draw(model: &Model, bars: &BarsView, area: Rect, frame: &mut Frame<'_>) {
+pub(super) fn draw(model: &Model, bars: &BarsView, area: Rect, canvas: &mut Canvas<'_>) {
     let (rows, hidden) = chosen(&bars.rows, usize::from(area.height));
     let names = bars.rows.iter().map(|row| text::width(&row.name)).max();
     let name = names.unwrap_or(0).min(NAME_MAX) + 1;
@@ -50,10 +49,10 @@ pub(super) fn draw(model: &Model, bars: &BarsView, area: Rect, frame: &mut Frame
         spans.extend(spans_of(model, &columns.cells(row)));
         spans.push(Span::raw(" "));
         spans.push(Span::raw(text::fit(&row.note, note)));
-        put(frame, area, index as u16, &Line::from(spans));
+        canvas.put(area, index as u16, &Line::from(spans));
     }
     if hidden > 0 {
-        put(frame, area, rows.len() as u16, &more(model, hidden));
+        canvas.put(area, rows.len() as u16, &more(model, hidden));
     }
 }
 

@@ -1,48 +1,52 @@
 //! Messages on their way, the soonest first: what will happen next.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::text::Line;
 use seedbed_scenarios::view::MessageView;
 
-use super::put;
-use super::table::{self, Align, Column, column, filling};
-use crate::model::{Lab, Model};
+use super::table::Width::{Name, Number, Rest};
+use super::table::{self, Column, column};
+use super::{Panel, PanelId};
+use crate::canvas::Canvas;
+use crate::model::{Lab, Model, Rows};
 use crate::text;
 use crate::theme::Tint;
 
-const COLUMNS: &[Column<Lab, MessageView>] = &[
-    column("arrives in", 10, Align::Right, 0, |lab, m| {
-        (text::short(m.arrives_at.since(lab.view.now)), Tint::Plain)
-    }),
-    column("link", 24, Align::Left, 0, |lab, m| {
-        let link = format!("{} → {}", lab.name(m.from), lab.name(m.to));
-        (link, Tint::Strong)
-    }),
-    filling("message", 10, Align::Left, 0, |_, m| {
-        (m.kind.clone(), Tint::Plain)
-    }),
-    column("sent at ms", 10, Align::Right, 1, |_, m| {
-        (text::millis(m.left_at), Tint::Dim)
-    }),
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::InFlight,
+    title: "In flight",
+    about: "The messages that will arrive next. Enter holds, drops or delivers the selected one.",
+    legend: || table::legend(COLUMNS),
+    aside: |_| "M holds or drops one".to_owned(),
+    line_count: |_, lab, _| matching(lab).len(),
+    draw,
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column<MessageView>] = &[
+    column("due in", "how long until it arrives", Number(7), 1,
+        |lab, it| (text::short(it.arrives_at.since(lab.view.now)), Tint::Plain)),
+    column("message", "its kind", Name(7), 0, |_, it| (it.kind.clone(), Tint::Strong)),
+    column("link", "its sender and receiver", Rest(20), 0,
+        |lab, it| (format!("{} → {}", lab.name(it.from), lab.name(it.to)), Tint::Plain)),
+    column("sent at ms", "when it left", Number(10), 2, |_, it| (text::millis(it.left_at), Tint::Dim)),
 ];
 
-pub(super) fn aside(lab: &Lab) -> String {
-    match lab.view.in_flight.len() {
-        0 => String::new(),
-        count => format!("{count}, soonest first"),
-    }
+/// The indexes of the messages that match the search.
+pub fn matching(lab: &Lab) -> Vec<usize> {
+    let pattern = PanelId::InFlight.pattern(lab);
+    let is_match =
+        |it: &MessageView| pattern.matches(&[&it.kind, lab.name(it.from), lab.name(it.to)]);
+    (0..lab.view.in_flight.len())
+        .filter(|index| is_match(&lab.view.in_flight[*index]))
+        .collect()
 }
 
-pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
+fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     if lab.view.in_flight.is_empty() {
-        let line = Line::styled("no messages in flight", model.theme.style(Tint::Dim));
-        put(frame, area, 0, &line);
-        return;
+        return canvas.text(area, 0, "No messages are in flight.", Tint::Dim);
     }
-    let messages = &lab.view.in_flight;
-    let room = usize::from(area.height.saturating_sub(1));
-    let first = usize::from(lab.scroll.in_flight).min(messages.len().saturating_sub(room));
-    let shown = messages.iter().skip(first).take(room);
-    table::draw(model, lab, COLUMNS, shown, area, frame);
+    let cursor = lab.list(PanelId::InFlight).cursor.unwrap_or(0);
+    let rows = Rows::of(&lab.view.in_flight, matching(lab), cursor, area.height - 1);
+    let selected = (lab.focus == PanelId::InFlight).then_some(cursor);
+    table::draw(lab, COLUMNS, &rows, selected, area, canvas);
 }

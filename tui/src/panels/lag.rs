@@ -1,18 +1,38 @@
 //! How far each follower is behind, over time: one band of bars each, all to one scale.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::{self, LagSeries};
 use seedbed_sim::Instant;
 
-use super::{bars, put};
-use crate::layout::GUTTER;
+use super::{Panel, PanelId, bars, scroll};
+use crate::canvas::{Canvas, Target};
+use crate::layout::{self, GUTTER};
 use crate::model::{Lab, LagUnit, Model};
 use crate::text;
 use crate::theme::Tint;
 
-pub(super) fn aside(lab: &Lab) -> String {
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::Lag,
+    title: "Lag",
+    about: "How far each follower has been behind the leader. t changes the unit, and [ and ] the period.",
+    legend: || {
+        vec![
+            (
+                "▁▄█",
+                "its lag, all followers to one scale; the number is its lag now",
+            ),
+            ("·", "it was up to date"),
+            ("×", "it was down"),
+            ("▲", "now"),
+        ]
+    },
+    aside,
+    line_count: |_, lab, area| matching(lab).len().saturating_sub(band_rows(area)) + 1,
+    draw,
+};
+
+fn aside(lab: &Lab) -> String {
     let most = largest(lab);
     let (unit, most) = match lab.lag_unit {
         LagUnit::Entries => ("entries behind", most.to_string()),
@@ -22,30 +42,46 @@ pub(super) fn aside(lab: &Lab) -> String {
             text::short(seedbed_sim::Span::from_nanos(most)),
         ),
     };
-    format!("{unit}, full height {most}, × down")
+    format!("{unit} · full height {most}")
 }
 
-pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
-    let series = &lab.view.lag;
+fn matching(lab: &Lab) -> Vec<&LagSeries> {
+    let pattern = PanelId::Lag.pattern(lab);
+    lab.view
+        .lag
+        .iter()
+        .filter(|it| pattern.matches(&[&it.name]))
+        .collect()
+}
+
+/// The lines that the axis leaves.
+fn band_rows(area: Rect) -> usize {
+    usize::from(area.height.saturating_sub(1).max(1))
+}
+
+fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+    let series = matching(lab);
     if series.is_empty() {
-        let line = Line::styled("no followers here", model.theme.style(Tint::Dim));
-        put(frame, area, 0, &line);
-        return;
+        return canvas.text(area, 0, "No followers.", Tint::Dim);
     }
-    let rows_for_bands = area.height.saturating_sub(1).max(1);
-    let bands = (series.len() as u16).min(rows_for_bands);
-    let height = rows_for_bands / bands;
-    let most = largest(lab);
-    for (index, one) in series.iter().take(usize::from(bands)).enumerate() {
-        let band = Rect {
-            y: area.y + index as u16 * height,
-            height,
-            ..area
-        };
-        draw_band(model, lab, one, most, band, frame);
+    let bands = series.len().min(band_rows(area));
+    let first = scroll(lab, PanelId::Lag, series.len(), bands);
+    let (most, mut rest) = (largest(lab), area);
+    for one in &series[first..first + bands] {
+        let band;
+        (band, rest) = layout::split_top(rest, (band_rows(area) / bands) as u16);
+        draw_band(model, lab, one, most, band, canvas);
+        canvas.targets.push((band, Target::Node(one.node.index())));
     }
-    let hidden = series.len() - usize::from(bands);
-    draw_axis(model, lab, hidden, area, frame);
+    let plot = layout::indented(area, GUTTER);
+    if plot.width > 0 && plot.height > 1 {
+        draw_axis(lab, layout::row(plot, plot.height - 1), canvas);
+        canvas.targets.push((
+            plot,
+            Target::Period(lab.view.window.from, lab.view.window.to),
+        ));
+    }
+    canvas.more(area, first..first + bands, series.len());
 }
 
 fn draw_band(
@@ -54,7 +90,7 @@ fn draw_band(
     series: &LagSeries,
     most: u64,
     band: Rect,
-    frame: &mut Frame<'_>,
+    canvas: &mut Canvas<'_>,
 ) {
     let style = |tint| model.theme.style(tint);
     // A gap of one line between bands, where there is room for it.
@@ -74,7 +110,7 @@ fn draw_band(
                 let room = usize::from(GUTTER).saturating_sub(text::width(&latest) + 2);
                 format!("{} {latest}", text::left(&series.name, room))
             }
-            (_, true) => text::right(&latest, usize::from(GUTTER) - 1),
+            (_, true) => format!("  now {latest}"),
             _ if row == 0 => series.name.clone(),
             _ => String::new(),
         };
@@ -85,45 +121,40 @@ fn draw_band(
         for (column, value) in values.iter().take(columns).enumerate() {
             spans.push(match value {
                 Some(0) if bottom => Span::styled("·", style(Tint::Dim)),
-                Some(value) => {
-                    Span::styled(bars::cell(*value, most, row, rows), style(Tint::Accent))
-                }
+                Some(value) => Span::styled(
+                    bars::stacked_cell(*value, most, row, rows),
+                    style(Tint::Accent),
+                ),
                 None if bottom && column < reached => Span::styled("×", style(Tint::Bad)),
                 None => Span::raw(" "),
             });
         }
-        put(frame, band, row, &Line::from(spans));
+        canvas.put(band, row, &Line::from(spans));
     }
 }
 
-/// From when to when, with a mark for now.
-fn draw_axis(model: &Model, lab: &Lab, hidden: usize, area: Rect, frame: &mut Frame<'_>) {
-    let (from, to) = lab.stretch();
-    let columns = area.width.saturating_sub(GUTTER);
-    let now = bars::place(
-        lab.view.now.since(from).as_nanos(),
+/// From when to when, with a mark for now, or an arrow towards it.
+fn draw_axis(lab: &Lab, line: Rect, canvas: &mut Canvas<'_>) {
+    let (from, to, now) = (lab.view.window.from, lab.view.window.to, lab.view.now);
+    let column = bars::place(
+        now.max(from).since(from).as_nanos(),
         to.since(from).as_nanos(),
-        columns,
+        line.width,
     );
     let ends = [from, to].map(|at| text::short(at.since(Instant::ZERO)));
-    let axis = bars::axis(columns, ' ', [Some(&ends[0]), None, Some(&ends[1])], now);
-    let label = if hidden > 0 {
-        format!("+{hidden} more")
-    } else {
-        String::new()
+    let axis = bars::axis(
+        line.width,
+        ' ',
+        [Some(&ends[0]), None, Some(&ends[1])],
+        column,
+    );
+    canvas.text(line, 0, &axis, Tint::Dim);
+    let mark = match now {
+        _ if now < from => "←",
+        _ if now > to => "→",
+        _ => "▲",
     };
-    let line = Line::from(vec![
-        Span::raw(text::left(&label, usize::from(GUTTER))),
-        Span::styled(axis, model.theme.style(Tint::Dim)),
-    ]);
-    let row = area.height.saturating_sub(1);
-    put(frame, area, row, &line);
-    if columns > 0 && area.height > 1 {
-        let style = model.theme.style(Tint::Accent);
-        frame
-            .buffer_mut()
-            .set_string(area.x + GUTTER + now, area.y + row, "▲", style);
-    }
+    canvas.glyph(line.x + column, line.y, mark, Tint::Accent);
 }
 
 /// One value a column, in the unit that was chosen.

@@ -18,14 +18,6 @@ use crate::theme::Tint;
 /// What tells a leader that another has deposed, and that does not know it.
 pub(crate) const DEPOSED: &str = "‡";
 
-/// Lanes that are kept free for leaders, so that nothing moves when the second one is elected; none where nobody is.
-pub(crate) fn lanes_wanted(lab: &Lab) -> usize {
-    match lanes(lab).len() {
-        0 => 0,
-        leaders => leaders.clamp(2, 3),
-    }
-}
-
 /// The lanes, no more than there is room for.
 pub(super) fn lines(model: &Model, lab: &Lab, room: usize, width: u16) -> Vec<Line<'static>> {
     let mut lanes = lanes(lab);

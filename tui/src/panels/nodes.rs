@@ -1,109 +1,116 @@
 //! The nodes, a line each: what they are, whether they run, how far they have got, what they are doing.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::text::{Line, Span};
-use seedbed_scenarios::view::{NodeState, NodeView, ReignView};
+use seedbed_scenarios::view::{NodeState, NodeView};
 
 use super::leaders::DEPOSED;
-use super::table::{self, Align, Column, column, filling};
-use super::{first_shown, put};
-use crate::model::{Lab, Model};
+use super::table::Width::{Name, Number, Rest};
+use super::table::{self, Column, column};
+use super::{Panel, PanelId};
+use crate::canvas::Canvas;
+use crate::model::{Lab, Model, Rows};
 use crate::text;
 use crate::theme::{self, Tint};
 
-/// What it is, or takes itself for: a leader that another has deposed may not know it.
-fn role(lab: &Lab, node: &NodeView) -> (String, Tint) {
-    let reigns = lab.view.reigns.iter();
-    let is_deposed = reigns
-        .filter(|it| it.node == node.id)
-        .any(ReignView::is_deposed);
-    match is_deposed {
-        true => (format!("{} {DEPOSED}", node.role), Tint::Bad),
-        false => (node.role.clone(), Tint::Plain),
-    }
-}
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::Nodes,
+    title: "Nodes",
+    about: "Replicas, services and clients. Fault keys act on the selected one.",
+    legend: || table::legend(COLUMNS),
+    aside: |_| String::new(),
+    line_count: |_, lab, _| matching(lab).len(),
+    draw,
+};
 
 const SITE: &str = "site";
 
 /// Columns about the replicated log.
 const OF_LOGS: [&str; 5] = ["written", "durable", "applied", "behind", "for"];
 
-const COLUMNS: &[Column<Lab, NodeView>] = &[
-    column("node", 11, Align::Left, 0, |_, n| {
-        (n.name.clone(), Tint::Strong)
-    }),
-    column("role", 8, Align::Left, 1, role),
-    column(SITE, 8, Align::Left, 8, |_, n| {
-        (n.site.clone(), Tint::Plain)
-    }),
-    column("state", 8, Align::Left, 0, |_, n| {
-        let (glyph, word, tint) = theme::node_state(n.state);
+#[rustfmt::skip]
+const COLUMNS: &[Column<NodeView>] = &[
+    column("node", "its name, which stays when its role changes", Name(10), 0, |_, it| (it.name.clone(), Tint::Strong)),
+    column("role now", "its role; ‡ marks a leader that has been deposed and does not know it", Name(8), 1, role),
+    column(SITE, "where it stands", Name(6), 8, |_, it| (it.site.clone(), Tint::Plain)),
+    column("state", "● up, ◌ starting, ○ paused, × down", Name(8), 0, |_, it| {
+        let (glyph, word, tint) = theme::node_state(it.state);
         (format!("{glyph} {word}"), tint)
     }),
-    column("written", 7, Align::Right, 3, |_, n| position(n, n.written)),
-    column("durable", 7, Align::Right, 5, |_, n| position(n, n.durable)),
-    column("applied", 7, Align::Right, 3, |_, n| position(n, n.applied)),
-    column("behind", 6, Align::Right, 2, |_, n| match n.lag_entries {
-        Some(0) => ("0".to_owned(), Tint::Plain),
-        Some(lag) => (lag.to_string(), Tint::Doubtful),
-        None => blank(),
-    }),
-    column("for", 8, Align::Right, 4, |_, n| match n.lag_time {
-        Some(lag) if lag.as_nanos() > 0 => (text::short(lag), Tint::Doubtful),
-        Some(_) => ("0".to_owned(), Tint::Plain),
-        None => blank(),
-    }),
-    column("queue", 5, Align::Right, 6, |_, n| {
-        (n.queued.to_string(), Tint::Plain)
-    }),
-    column("keys", 5, Align::Right, 9, |_, n| {
-        n.keys.map_or_else(blank, |keys| position(n, keys))
-    }),
-    column("boots", 5, Align::Right, 10, |_, n| {
-        (format!("{}", u64::from(n.restarts) + 1), Tint::Plain)
-    }),
-    filling("doing", 10, Align::Left, 2, |_, n| {
-        (n.doing.clone(), Tint::Dim)
-    }),
+    column("written", "entries in its log", Number(7), 3, |_, it| position(it, it.written)),
+    column("durable", "those that are synced to its disk", Number(7), 5, |_, it| position(it, it.durable)),
+    column("applied", "those that reads can see", Number(7), 3, |_, it| position(it, it.applied)),
+    column("behind", "entries of the leader that it lacks", Number(6), 2,
+        |_, it| it.lag_entries.map_or_else(blank, |entries| lag(entries.to_string()))),
+    column("for", "the age of the oldest of them", Number(7), 4,
+        |_, it| it.lag_time.map_or_else(blank, |time| lag(text::short(time)))),
+    column("queue", "messages waiting in its inbox", Number(5), 6, |_, it| (it.queued.to_string(), Tint::Plain)),
+    column("keys", "keys in its storage engine", Number(5), 7, |_, it| it.keys.map_or_else(blank, |keys| position(it, keys))),
+    column("boots", "how often it has started", Number(5), 9, |_, it| ((u64::from(it.restarts) + 1).to_string(), Tint::Plain)),
+    column("doing", "what it is doing or waiting for", Rest(22), 2, |_, it| (it.doing.clone(), Tint::Dim)),
 ];
+
+/// The indexes of the nodes that match the search.
+pub fn matching(lab: &Lab) -> Vec<usize> {
+    let pattern = PanelId::Nodes.pattern(lab);
+    let is_match = |it: &&NodeView| {
+        pattern.matches(&[&it.name, &it.role, &it.site, theme::node_state(it.state).1])
+    };
+    lab.view
+        .nodes
+        .iter()
+        .filter(is_match)
+        .map(|it| it.id.index())
+        .collect()
+}
+
+fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+    let has_sites = lab.view.nodes.iter().any(|it| !it.site.is_empty());
+    let columns = COLUMNS
+        .iter()
+        .filter(|it| has_sites || it.title != SITE)
+        .filter(|it| lab.has_followers() || !OF_LOGS.contains(&it.title));
+    let matches = matching(lab);
+    let selected = matches.iter().position(|index| *index == lab.node);
+    let rows = Rows::of(
+        &lab.view.nodes,
+        matches,
+        selected.unwrap_or(0),
+        area.height - 1,
+    );
+    table::draw(lab, columns, &rows, selected, area, canvas);
+}
+
+fn role(lab: &Lab, node: &NodeView) -> (String, Tint) {
+    if lab
+        .view
+        .reigns
+        .iter()
+        .any(|it| it.node == node.id && it.is_deposed())
+    {
+        (format!("{} {DEPOSED}", node.role), Tint::Bad)
+    } else {
+        (node.role.clone(), Tint::Plain)
+    }
+}
 
 fn blank() -> (String, Tint) {
     ("–".to_owned(), Tint::Dim)
 }
 
-/// A position in the log; clients have none, and a node that is down can't be asked.
-fn position(node: &NodeView, value: u64) -> (String, Tint) {
-    match node.is_replica && !matches!(node.state, NodeState::Down | NodeState::Starting) {
-        true => (value.to_string(), Tint::Plain),
-        false => blank(),
-    }
+fn lag(amount: String) -> (String, Tint) {
+    let tint = if amount == "0" {
+        Tint::Plain
+    } else {
+        Tint::Doubtful
+    };
+    (amount, tint)
 }
 
-pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
-    let has_sites = lab.view.nodes.iter().any(|n| !n.site.is_empty());
-    let columns = COLUMNS.iter().filter(|c| has_sites || c.title != SITE);
-    let columns = columns.filter(|c| lab.has_followers() || !OF_LOGS.contains(&c.title));
-    let columns = table::chosen(columns, area.width.saturating_sub(2));
-    let mut heading = table::heading(model, &columns);
-    heading.spans.insert(0, Span::raw("  "));
-    put(frame, area, 0, &heading);
-    let room = usize::from(area.height.saturating_sub(1));
-    let first = first_shown(lab.node, lab.view.nodes.len(), room);
-    for (row, (index, node)) in lab
-        .view
-        .nodes
-        .iter()
-        .enumerate()
-        .skip(first)
-        .take(room)
-        .enumerate()
-    {
-        let selected = index == lab.node;
-        let marker = if selected { "► " } else { "  " };
-        let mut line: Line<'_> = table::line(model, lab, node, &columns);
-        line.spans
-            .insert(0, Span::styled(marker, model.theme.style(Tint::Accent)));
-        put(frame, area, row as u16 + 1, &line);
+/// A position in the log. Clients have none, and a node that is down cannot be asked.
+fn position(node: &NodeView, value: u64) -> (String, Tint) {
+    if node.is_replica && !matches!(node.state, NodeState::Down | NodeState::Starting) {
+        (value.to_string(), Tint::Plain)
+    } else {
+        blank()
     }
 }

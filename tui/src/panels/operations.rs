@@ -1,63 +1,46 @@
-//! The latest operations of the clients; those that prove an anomaly are marked.
+//! The clients' operations. Those that prove an anomaly are marked.
 
-use ratatui::Frame;
-use ratatui::layout::Rect;
 use seedbed_scenarios::view::OperationView;
 
-use super::table::{self, Align, Column, column, filling};
-use crate::model::{Lab, Model};
+use super::table::Width::{Name, Number, Rest};
+use super::table::{self, Column, column};
+use super::{Panel, PanelId};
 use crate::text;
 use crate::theme::{self, Tint};
 
-const COLUMNS: &[Column<Lab, OperationView>] = &[
-    column("", 1, Align::Left, 0, |_, o| match o.in_witness {
-        true => ("!".to_owned(), Tint::Bad),
-        false => (String::new(), Tint::Plain),
-    }),
-    column("at ms", 8, Align::Right, 1, |_, o| {
-        (text::millis(o.invoked_at), Tint::Dim)
-    }),
-    column("user", 8, Align::Left, 2, |_, o| {
-        (o.user.clone(), Tint::Plain)
-    }),
-    column("does", 6, Align::Left, 0, |_, o| {
-        (o.function.clone(), Tint::Strong)
-    }),
-    column("key", 6, Align::Left, 2, |_, o| {
-        (o.key.clone(), Tint::Plain)
-    }),
-    column("", 1, Align::Left, 0, |_, o| {
-        let (glyph, _, tint) = theme::operation_state(o.state);
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::Operations,
+    title: "Operations",
+    about: "What clients have asked so far, the latest last. Enter lists the events that the selected operation caused.",
+    legend: || table::legend(COLUMNS),
+    aside: |_| "! proves an anomaly".to_owned(),
+    line_count: |_, lab, _| lab.snapshot.operations.total,
+    draw: |_, lab, area, canvas| {
+        let selected = lab.list(PanelId::Operations).cursor;
+        table::draw(
+            lab,
+            COLUMNS,
+            &lab.snapshot.operations,
+            selected,
+            area,
+            canvas,
+        );
+    },
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column<OperationView>] = &[
+    column("!", "it is part of the proof of an anomaly", Name(1), 0,
+        |_, it| ("!".repeat(it.in_witness.into()), Tint::Bad)),
+    column("at ms", "when it was invoked", Number(8), 1, |_, it| (text::millis(it.invoked_at), Tint::Dim)),
+    column("user", "who asked", Name(6), 2, |_, it| (it.user.clone(), Tint::Plain)),
+    column("does", "what was asked", Name(5), 0, |_, it| (it.function.clone(), Tint::Strong)),
+    column("key", "of which key", Name(6), 1, |_, it| (it.key.clone(), Tint::Plain)),
+    column("ok", "✓ it happened, ✗ it did not, ? nobody knows, … no answer yet", Number(2), 0, |_, it| {
+        let (glyph, _, tint) = theme::operation_state(it.state);
         (glyph.to_owned(), tint)
     }),
-    filling("result", 9, Align::Left, 0, |_, o| {
-        (o.result.clone(), Tint::Plain)
-    }),
-    column("from", 10, Align::Left, 3, |_, o| {
-        (o.replica.clone(), Tint::Plain)
-    }),
-    column("took", 7, Align::Right, 4, |_, o| match o.latency {
-        Some(latency) => (text::short(latency), Tint::Dim),
-        None => (String::new(), Tint::Plain),
-    }),
+    column("result", "what was written or read; ∅ is an absent key", Rest(12), 0, |_, it| (it.result.clone(), Tint::Plain)),
+    column("from", "the replica that answered", Name(10), 2, |_, it| (it.replica.clone(), Tint::Plain)),
+    column("took", "its latency", Number(7), 3, |_, it| (it.latency.map(text::short).unwrap_or_default(), Tint::Dim)),
 ];
-
-pub(super) fn aside(lab: &Lab) -> String {
-    match lab.scroll.operations {
-        0 => "latest, ! proves an anomaly".to_owned(),
-        back => format!("{back} back from the latest"),
-    }
-}
-
-pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
-    let room = usize::from(area.height.saturating_sub(1));
-    let shown = latest(&lab.view.operations, lab.scroll.operations, room);
-    table::draw(model, lab, COLUMNS, shown, area, frame);
-}
-
-/// The last `room` of a list, but for `back` at its end.
-pub(super) fn latest<T>(list: &[T], back: u16, room: usize) -> &[T] {
-    let last_end = list.len().min(room);
-    let end = list.len().saturating_sub(usize::from(back)).max(last_end);
-    &list[end.saturating_sub(room)..end]
-}

@@ -6,21 +6,42 @@
 //!                    × follower-1 does not have …
 //!   follower-1     1122  leads
 //!   leader         parked: order-17 = two books         facts
-//!   Hints · 2 writes wait                               the next section, where there is room for all of it
+//!   Hints · 2 writes wait                               the next section
 //! ```
 //!
 //! The frame has the title of the first section that is shown. `b` puts the next one there.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::{Columns, PlacesView, RowView, SectionView};
 
 use super::boxes::{self, Label};
-use super::put;
+use super::{Panel, PanelId, scroll};
+use crate::canvas::Canvas;
 use crate::model::{Lab, Model};
 use crate::text;
 use crate::theme::Tint;
+
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::Sections,
+    title: "Protocol",
+    about: "What this family of protocols has inside: logs, quorums, rings, hints or conflicts. b puts the next section first.",
+    legend: || {
+        vec![
+            ("1122", "in a log, an entry each, as the digit of its epoch"),
+            ("▼", "a position worth noting, such as where logs diverge"),
+            ("legend", "each section's last line explains its own boxes"),
+        ]
+    },
+    aside,
+    line_count: |model, lab, area| {
+        lines(model, lab, area.width)
+            .len()
+            .saturating_sub(area.height.into())
+            + 1
+    },
+    draw,
+};
 
 /// Names take so many columns at the most, and so many at least, so that nothing moves when a log begins later.
 const NAME_MAX: usize = 24;
@@ -31,7 +52,7 @@ pub(super) fn title(lab: &Lab) -> Option<&str> {
     in_order(lab).next().map(|section| &*section.title)
 }
 
-pub(super) fn aside(lab: &Lab) -> String {
+fn aside(lab: &Lab) -> String {
     let aside = in_order(lab).next().map(|section| section.aside.clone());
     let aside = aside.unwrap_or_default();
     match (in_order(lab).count(), aside.is_empty()) {
@@ -48,32 +69,34 @@ fn in_order(lab: &Lab) -> impl Iterator<Item = &SectionView> {
     sections.iter().cycle().skip(first).take(sections.len())
 }
 
-pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
-    let (width, height) = (usize::from(area.width), usize::from(area.height));
-    let mut lines: Vec<Line<'static>> = Vec::new();
-    for (index, section) in in_order(lab).enumerate() {
-        if index == 0 {
-            lines = section_lines(model, section, width, height);
-            continue;
-        }
-        let all = section_lines(model, section, width, usize::MAX);
-        // A blank line and its title stand above it.
-        if lines.len() + 2 + all.len() > height {
-            break;
-        }
-        lines.extend([Line::default(), heading(model, section)]);
-        lines.extend(all);
-    }
-    if lines.is_empty() {
+fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+    if lab.view.sections.is_empty() {
         let words = match lab.view.step {
             0 => "The nodes have not started yet.",
             _ => "This protocol has no view of its own.",
         };
-        lines.push(Line::styled(words, model.theme.style(Tint::Dim)));
+        return canvas.text(area, 0, words, Tint::Dim);
     }
-    for (row, line) in lines.iter().enumerate().take(height) {
-        put(frame, area, row as u16, line);
+    let (lines, room) = (lines(model, lab, area.width), usize::from(area.height));
+    let first = scroll(lab, PanelId::Sections, lines.len(), room);
+    for (row, line) in (0..area.height).zip(&lines[first..]) {
+        canvas.put(area, row, line);
     }
+    canvas.more(area, first..first + room, lines.len());
+}
+
+/// The lines of all sections that match the search.
+fn lines(model: &Model, lab: &Lab, width: u16) -> Vec<Line<'static>> {
+    let mut lines = Vec::new();
+    for section in in_order(lab) {
+        if !lines.is_empty() {
+            lines.extend([Line::default(), heading(model, section)]);
+        }
+        lines.extend(section_lines(model, section, usize::from(width)));
+    }
+    let pattern = PanelId::Sections.pattern(lab);
+    lines.retain(|line| pattern.is_empty() || pattern.matches(&[&line.to_string()]));
+    lines
 }
 
 fn heading(model: &Model, section: &SectionView) -> Line<'static> {
@@ -88,13 +111,8 @@ fn heading(model: &Model, section: &SectionView) -> Line<'static> {
     ])
 }
 
-/// A section in no more than so many lines: rows come first, then facts, then what boxes stand for.
-fn section_lines(
-    model: &Model,
-    section: &SectionView,
-    width: usize,
-    height: usize,
-) -> Vec<Line<'static>> {
+/// Rows come first, then facts, then what boxes stand for.
+fn section_lines(model: &Model, section: &SectionView, width: usize) -> Vec<Line<'static>> {
     let rows = section.bars.rows.iter().map(|row| text::width(&row.name));
     let facts = section.facts.iter().map(|fact| text::width(&fact.label));
     let name = rows.chain(facts).max().unwrap_or(0);
@@ -107,12 +125,13 @@ fn section_lines(
     let columns = section.columns(room.saturating_sub(note + 2));
 
     let mut lines = axis(model, section, columns, name);
-    let (rows, hidden) = boxes::chosen(&section.bars.rows, height.saturating_sub(lines.len()));
-    lines.extend(rows.iter().map(|row| row_line(model, row, columns, name)));
-    if hidden > 0 {
-        lines.push(boxes::more(model, hidden));
-        return lines;
-    }
+    lines.extend(
+        section
+            .bars
+            .rows
+            .iter()
+            .map(|row| row_line(model, row, columns, name)),
+    );
     let legend = boxes::legend(&section.bars);
     let facts = section.facts.iter();
     let facts = facts.map(|fact| (&*fact.label, &*fact.text, Tint::Strong));
@@ -123,12 +142,6 @@ fn section_lines(
             columns: name,
         };
         lines.extend(boxes::labelled(model, label, words, tint, width));
-    }
-    if lines.len() > height {
-        let hidden = lines.len() + 1 - height;
-        lines.truncate(height.saturating_sub(1));
-        let words = format!("… {hidden} more lines not shown");
-        lines.push(Line::styled(words, model.theme.style(Tint::Dim)));
     }
     lines
 }

@@ -1,155 +1,147 @@
-//! Lines of columns, of which those that matter least go first where the width is small.
+//! Lists with columns. Where the width is small, the columns that matter least are left out.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
-use ratatui::text::{Line, Span};
 
-use super::put;
-use crate::model::Model;
+use super::{Legend, marker};
+use crate::canvas::{Canvas, Target};
+use crate::layout;
+use crate::model::{Lab, Rows};
 use crate::text;
 use crate::theme::Tint;
 
-/// Which side of its column a text stands on.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Align {
-    /// Words.
-    Left,
-    /// Numbers.
-    Right,
-}
-
-/// A column of lines about `T`.
-pub struct Column<C, T> {
-    /// Its heading.
-    pub title: &'static str,
-    /// Its width; the one that [`fills`](Self::fills) has at least this.
-    pub width: u16,
-    /// Which side its text stands on.
-    pub align: Align,
-    /// Whether it takes the width that is left. At most one column of a table does.
-    pub fills: bool,
+/// A column of a list of `T`.
+pub(super) struct Column<T> {
+    pub(super) title: &'static str,
+    /// For the help.
+    meaning: &'static str,
+    width: Width,
     /// Lower ranks are kept longer.
-    pub rank: u8,
-    /// The text and how it looks.
-    pub cell: fn(&C, &T) -> (String, Tint),
+    rank: u8,
+    cell: fn(&Lab, &T) -> (String, Tint),
 }
 
-/// A column of this width.
-pub const fn column<C, T>(
+/// A column's least width, and what it does with more.
+#[derive(Clone, Copy)]
+pub(super) enum Width {
+    /// Right-aligned. Grows rather than cut a number.
+    Number(usize),
+    /// Left-aligned. Grows to its longest cell if there is room.
+    Name(usize),
+    /// Left-aligned. Takes the room that is left.
+    Rest(usize),
+}
+
+pub(super) const fn column<T>(
     title: &'static str,
-    width: u16,
-    align: Align,
+    meaning: &'static str,
+    width: Width,
     rank: u8,
-    cell: fn(&C, &T) -> (String, Tint),
-) -> Column<C, T> {
+    cell: fn(&Lab, &T) -> (String, Tint),
+) -> Column<T> {
     Column {
         title,
+        meaning,
         width,
-        align,
-        fills: false,
         rank,
         cell,
     }
 }
 
-/// A column that takes the width that is left, and at least this.
-pub const fn filling<C, T>(
+pub(super) fn legend<T>(columns: &[Column<T>]) -> Legend {
+    columns.iter().map(|it| (it.title, it.meaning)).collect()
+}
+
+/// A column with the cells that are on the screen.
+struct Cells {
     title: &'static str,
-    width: u16,
-    align: Align,
+    width: Width,
     rank: u8,
-    cell: fn(&C, &T) -> (String, Tint),
-) -> Column<C, T> {
-    Column {
-        fills: true,
-        ..column(title, width, align, rank, cell)
-    }
+    cells: Vec<(String, Tint)>,
 }
 
-/// Draws the headings, and below them a line for each item.
-pub fn draw<'a, C, T: 'a>(
-    model: &Model,
-    context: &C,
-    columns: &[Column<C, T>],
-    items: impl IntoIterator<Item = &'a T>,
+/// Draws the headings, a clickable line for each item, and how many more there are.
+pub(super) fn draw<'a, T: 'a>(
+    lab: &Lab,
+    columns: impl IntoIterator<Item = &'a Column<T>>,
+    rows: &Rows<T>,
+    selected: Option<usize>,
     area: Rect,
-    frame: &mut Frame<'_>,
+    canvas: &mut Canvas<'_>,
 ) {
-    let columns = chosen(columns, area.width);
-    put(frame, area, 0, &heading(model, &columns));
-    for (row, item) in (1..).zip(items) {
-        put(frame, area, row, &line(model, context, item, &columns));
+    let cells = |it: &Column<T>| Cells {
+        title: it.title,
+        width: it.width,
+        rank: it.rank,
+        cells: rows.items.iter().map(|item| (it.cell)(lab, item)).collect(),
+    };
+    let columns: Vec<Cells> = columns.into_iter().map(cells).collect();
+    draw_cells(&columns, layout::indented(area, 2), canvas);
+    let shown = rows.first..rows.first + rows.items.len();
+    let selected = selected.map(|it| it.min(rows.total.saturating_sub(1)));
+    for (row, position) in (1..).zip(shown.clone()) {
+        canvas.text(area, row, marker(selected == Some(position)), Tint::Accent);
+        canvas.on_row(area, row, Target::Line(position));
     }
+    canvas.more(area, shown, rows.total);
 }
 
-/// The columns that fit, with their widths, in their order.
-pub fn chosen<'a, C, T>(
-    columns: impl IntoIterator<Item = &'a Column<C, T>>,
-    width: u16,
-) -> Vec<(&'a Column<C, T>, u16)>
-where
-    C: 'a,
-    T: 'a,
-{
-    let columns: Vec<&Column<C, T>> = columns.into_iter().collect();
-    let mut by_rank: Vec<usize> = (0..columns.len()).collect();
-    by_rank.sort_by_key(|index| columns[*index].rank);
-    let mut room = width + 1;
-    let mut kept = Vec::new();
-    for index in by_rank {
-        let needed = columns[index].width + 1;
-        if needed > room {
-            break;
+fn draw_cells(columns: &[Cells], mut area: Rect, canvas: &mut Canvas<'_>) {
+    let gap = if area.width > 120 { 2 } else { 1 };
+    let widths = widths(columns, usize::from(area.width), gap);
+    for (column, width) in columns.iter().zip(widths).filter(|(_, width)| *width > 0) {
+        let cells = column.cells.iter().map(|(cell, tint)| (&**cell, *tint));
+        for (row, (cell, tint)) in (0..).zip([(column.title, Tint::Dim)].into_iter().chain(cells)) {
+            let indent = match column.width {
+                Width::Number(_) => width.saturating_sub(text::width(cell)),
+                _ => 0,
+            };
+            let place = layout::indented(
+                Rect {
+                    width: width as u16,
+                    ..area
+                },
+                indent as u16,
+            );
+            canvas.text(place, row, cell, tint);
         }
-        room -= needed;
-        kept.push(index);
+        area = layout::indented(area, (width + gap) as u16);
     }
-    kept.sort_unstable();
-    kept.into_iter()
-        .map(|index| {
-            let column = columns[index];
-            let spare = if column.fills { room } else { 0 };
-            (column, column.width + spare)
-        })
-        .collect()
 }
 
-/// The headings.
-pub fn heading<C, T>(model: &Model, columns: &[(&Column<C, T>, u16)]) -> Line<'static> {
-    let cells = columns
+/// The width of each column; zero for those that are left out.
+fn widths(columns: &[Cells], total: usize, gap: usize) -> Vec<usize> {
+    let mut widths = vec![0; columns.len()];
+    let mut room = total + gap;
+    let last_rank = columns.iter().map(|it| it.rank).max().unwrap_or(0);
+    for rank in 0..=last_rank {
+        for (column, width) in columns
+            .iter()
+            .zip(&mut widths)
+            .filter(|(it, _)| it.rank == rank)
+        {
+            let longest = column
+                .cells
+                .iter()
+                .map(|(cell, _)| text::width(cell))
+                .max()
+                .unwrap_or(0);
+            let wanted = match column.width {
+                Width::Number(least) => least.max(longest),
+                Width::Name(least) => least.max(longest.min(total / 3)),
+                Width::Rest(least) => least,
+            };
+            if wanted + gap <= room {
+                *width = wanted;
+                room -= wanted + gap;
+            }
+        }
+    }
+    if let Some(rest) = columns
         .iter()
-        .map(|(column, width)| aligned(column.title, column.align, *width));
-    Line::styled(join(cells), model.theme.style(Tint::Dim))
-}
-
-/// One line.
-pub fn line<C, T>(
-    model: &Model,
-    context: &C,
-    item: &T,
-    columns: &[(&Column<C, T>, u16)],
-) -> Line<'static> {
-    let mut spans = Vec::new();
-    for (column, width) in columns {
-        if !spans.is_empty() {
-            spans.push(Span::raw(" "));
-        }
-        let (text, tint) = (column.cell)(context, item);
-        spans.push(Span::styled(
-            aligned(&text, column.align, *width),
-            model.theme.style(tint),
-        ));
+        .zip(&widths)
+        .position(|(it, width)| matches!(it.width, Width::Rest(_)) && *width > 0)
+    {
+        widths[rest] += room;
     }
-    Line::from(spans)
-}
-
-fn aligned(text: &str, align: Align, width: u16) -> String {
-    match align {
-        Align::Left => text::left(text, usize::from(width)),
-        Align::Right => text::right(text, usize::from(width)),
-    }
-}
-
-fn join(cells: impl Iterator<Item = String>) -> String {
-    cells.collect::<Vec<_>>().join(" ")
+    widths
 }

@@ -1,215 +1,191 @@
-//! The whole run from left to right: anomalies as marks, faults as bars, and where we are.
+//! The whole run from left to right: leaders and faults as lanes, above a ruler with anomalies, bookmarks and now.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::FaultView;
 use seedbed_sim::Instant;
 
 use super::leaders::{self, DEPOSED};
-use super::{bars, put};
-use crate::layout::GUTTER;
+use super::{Panel, PanelId, bars, scroll};
+use crate::canvas::{Canvas, Target};
+use crate::layout::{self, GUTTER};
 use crate::model::{Lab, Model};
 use crate::text;
 use crate::theme::Tint;
 
-pub(super) fn aside(lab: &Lab) -> String {
-    let faults = match lab.view.faults.len() {
-        0 => "no faults",
-        _ => "█ fault active, ▒ over, ░ to come",
-    };
-    match lab.view.reigns.iter().any(|it| it.deposed_at.is_some()) {
-        true => format!("{DEPOSED} leads though deposed; {faults}"),
-        false => faults.to_owned(),
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::Timeline,
+    title: "Timeline",
+    about: "The whole run. Click or drag to go to a time.",
+    legend: || {
+        vec![
+            ("▲", "now"),
+            ("!", "an anomaly; dim if it lies ahead"),
+            ("◆", "a bookmark"),
+            (
+                "▆ ▒ ░",
+                "a fault that is active, is over, or is still to come",
+            ),
+            ("2━━━", "a leader, with its epoch"),
+            (DEPOSED, "it still leads, although it has been deposed"),
+            ("≠", "replicas that accept writes hold different data"),
+        ]
+    },
+    aside,
+    line_count: |model, lab, area| {
+        let room = usize::from(area.height).saturating_sub(1 + upper_lanes(model, lab, area).len());
+        faults(lab).len().saturating_sub(room) + 1
+    },
+    draw,
+};
+
+fn aside(lab: &Lab) -> String {
+    let parts = [
+        (true, "▲ now"),
+        (!lab.incidents().is_empty(), "! anomaly"),
+        (!lab.bookmarks.is_empty(), "◆ bookmark"),
+        (
+            lab.view.reigns.iter().any(|it| it.deposed_at.is_some()),
+            "‡ deposed leader",
+        ),
+        (
+            !lab.view.faults.is_empty(),
+            "fault ▆ active ▒ over ░ to come",
+        ),
+    ];
+    parts
+        .map(|(applies, part)| if applies { part } else { "" })
+        .join(" · ")
+}
+
+fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+    let plot = layout::indented(area, GUTTER);
+    let ruler = area.height - 1;
+    canvas.text(
+        area,
+        ruler,
+        &format!("0 to {}", text::short(lab.end().since(Instant::ZERO))),
+        Tint::Dim,
+    );
+    canvas.text(plot, ruler, &"─".repeat(usize::from(plot.width)), Tint::Dim);
+    let upper = upper_lanes(model, lab, area);
+    for (row, line) in (0..).zip(&upper) {
+        canvas.put(area, row, line);
+    }
+    draw_faults(lab, layout::split_top(area, upper.len() as u16).1, canvas);
+    draw_marks(lab, plot, canvas);
+    canvas
+        .targets
+        .push((plot, Target::Period(Instant::ZERO, lab.end())));
+}
+
+/// Who leads, and when replicas differ. They leave a lane for faults.
+fn upper_lanes(model: &Model, lab: &Lab, area: Rect) -> Vec<Line<'static>> {
+    let room =
+        usize::from(area.height).saturating_sub(1 + usize::from(!lab.view.faults.is_empty()));
+    let mut lines = leaders::lines(model, lab, room, area.width);
+    if !lab.view.apart.is_empty() && lines.len() < room {
+        let columns = area.width - GUTTER;
+        let mut cells = vec![' '; usize::from(columns)];
+        for (from, to) in &lab.view.apart {
+            cells[place(lab, *from, columns)..=place(lab, to.unwrap_or(lab.view.now), columns)]
+                .fill('≠');
+        }
+        let cells = Span::styled(String::from_iter(cells), model.theme.style(Tint::Doubtful));
+        lines.push(Line::from(vec![label(model, "replicas differ"), cells]));
+    }
+    lines
+}
+
+/// The faults that match the search. Those that begin and end together, such as the cuts between two sites, share a lane.
+fn faults(lab: &Lab) -> Vec<Vec<&FaultView>> {
+    let pattern = PanelId::Timeline.pattern(lab);
+    let matching: Vec<_> = lab
+        .view
+        .faults
+        .iter()
+        .filter(|it| pattern.matches(&[&it.what]))
+        .collect();
+    let lane = |it: &FaultView| (it.from, it.to, it.fault.name());
+    matching
+        .chunk_by(|a, b| lane(a) == lane(b))
+        .map(<[_]>::to_vec)
+        .collect()
+}
+
+/// A lane for each fault. Those that get none are drawn on the ruler, so that no fault is invisible.
+fn draw_faults(lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
+    let plot = layout::indented(area, GUTTER);
+    let (faults, room) = (faults(lab), usize::from(area.height - 1));
+    let first = scroll(lab, PanelId::Timeline, faults.len(), room);
+    let now = place(lab, lab.view.now, plot.width);
+    for (index, lane) in faults.iter().enumerate() {
+        let fault = lane[0];
+        let row = index.checked_sub(first).map_or(room, |lane| lane.min(room)) as u16;
+        let from = place(lab, fault.from, plot.width);
+        let to = place(lab, fault.to.unwrap_or(lab.end()), plot.width);
+        if usize::from(row) < room {
+            let name = match lane.len() - 1 {
+                0 => fault.what.clone(),
+                others => format!("{} and {others} more", fault.what),
+            };
+            // The name may run up to its bar, or stand after it if there is more room there.
+            let before = Rect {
+                width: GUTTER + from as u16 - 1,
+                ..area
+            };
+            let after = layout::indented(plot, to as u16 + 2);
+            let fits_before =
+                text::width(&name) <= usize::from(before.width) || before.width >= after.width;
+            canvas.text(
+                if fits_before { before } else { after },
+                row,
+                &name,
+                Tint::Plain,
+            );
+        }
+        for column in from..=to {
+            let (glyph, tint) = match (fault.active, fault.id) {
+                (true, _) if column <= now => ("▆", Tint::Bad),
+                (false, Some(_)) => ("▒", Tint::Doubtful),
+                _ => ("░", Tint::Dim),
+            };
+            let (x, y) = (plot.x + column as u16, plot.y + row);
+            if canvas.buffer[(x, y)].symbol() != "▆" {
+                canvas.glyph(x, y, glyph, tint);
+            }
+        }
+    }
+    if room > 0 {
+        canvas.more(area, first..first + room, faults.len());
     }
 }
 
-pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
-    put(frame, area, 0, &anomaly_line(model, lab, area.width));
-    let room = usize::from(area.height.saturating_sub(2));
-    // Faults need a lane at least.
-    let for_leaders = room.saturating_sub(usize::from(!lab.view.faults.is_empty()));
-    let mut lines = leaders::lines(model, lab, for_leaders, area.width);
-    if !lab.view.apart.is_empty() && lines.len() < for_leaders {
-        lines.push(apart_line(model, lab, area.width));
+fn draw_marks(lab: &Lab, plot: Rect, canvas: &mut Canvas<'_>) {
+    let x = |at| plot.x + place(lab, at, plot.width) as u16;
+    let y = plot.bottom() - 1;
+    let mut incidents = lab.incidents();
+    while let Some(first) = incidents.first() {
+        let tint = if first.event.0 <= lab.view.events {
+            Tint::Bad
+        } else {
+            Tint::Dim
+        };
+        canvas.glyph(x(first.at), y, "!", tint);
+        let same_column = incidents.partition_point(|it| x(it.at) <= x(first.at));
+        incidents = &incidents[same_column.max(1)..];
     }
-    for (name, faults) in lanes(lab, room - lines.len()) {
-        lines.push(lane_line(model, lab, &name, &faults, area.width));
+    for bookmark in &lab.bookmarks {
+        canvas.glyph(x(bookmark.moment.at), y, "◆", Tint::Good);
     }
-    for (row, line) in lines.iter().enumerate() {
-        put(frame, area, row as u16 + 1, line);
-    }
-    if area.height > 1 {
-        put(frame, area, area.height - 1, &ruler(model, lab, area.width));
-    }
-    draw_play_head(model, lab, area, frame);
-}
-
-/// The instant that a column of the plot stands for: its left edge.
-pub(crate) fn instant_at(lab: &Lab, column: u16, columns: u16) -> Instant {
-    let end = u128::from(lab.end().as_nanos());
-    let nanos = end * u128::from(column) / u128::from(columns.max(1));
-    Instant::from_nanos(nanos as u64)
+    canvas.glyph(x(lab.view.now), y, "▲", Tint::Accent);
 }
 
 pub(super) fn place(lab: &Lab, at: Instant, columns: u16) -> usize {
     usize::from(bars::place(at.as_nanos(), lab.end().as_nanos(), columns))
 }
 
-fn anomaly_line(model: &Model, lab: &Lab, width: u16) -> Line<'static> {
-    let columns = width.saturating_sub(GUTTER);
-    // How many are found in each column, and whether one of them is behind us.
-    let mut found = vec![(0_usize, false); usize::from(columns)];
-    for anomaly in &lab.known {
-        if let Some((count, behind)) = found.get_mut(place(lab, anomaly.at, columns)) {
-            *count += 1;
-            *behind |= anomaly.step <= lab.view.step;
-        }
-    }
-    let mut spans = vec![label(model, "anomalies")];
-    for (count, behind) in found {
-        let mark = match count {
-            0 => " ".to_owned(),
-            1 => "!".to_owned(),
-            2..=9 => count.to_string(),
-            _ => "#".to_owned(),
-        };
-        let tint = if behind { Tint::Bad } else { Tint::Dim };
-        spans.push(Span::styled(mark, model.theme.style(tint)));
-    }
-    Line::from(spans)
-}
-
-/// When replicas that accept writes did not hold the same.
-fn apart_line(model: &Model, lab: &Lab, width: u16) -> Line<'static> {
-    let columns = width.saturating_sub(GUTTER);
-    let mut differs = vec![false; usize::from(columns)];
-    for (from, to) in &lab.view.apart {
-        let until = place(lab, to.unwrap_or(lab.view.now), columns);
-        let from = place(lab, *from, columns).min(differs.len());
-        let until = (until + 1).min(differs.len());
-        differs[from..until].fill(true);
-    }
-    let line: String = differs
-        .iter()
-        .map(|it| if *it { '≠' } else { ' ' })
-        .collect();
-    Line::from(vec![
-        label(model, "replicas differ"),
-        Span::styled(line, model.theme.style(Tint::Doubtful)),
-    ])
-}
-
-/// The faults in as many lanes as there is room for: one each where that is possible, else the last lane takes the rest,
-/// so that no fault is without a trace.
-fn lanes(lab: &Lab, room: usize) -> Vec<(String, Vec<&FaultView>)> {
-    let faults = &lab.view.faults;
-    let alone = if faults.len() > room {
-        room.saturating_sub(1)
-    } else {
-        faults.len()
-    };
-    let first = usize::from(lab.scroll.timeline).min(faults.len() - alone);
-    let shown = first..first + alone;
-    let mut lanes: Vec<(String, Vec<&FaultView>)> = faults[shown.clone()]
-        .iter()
-        .map(|fault| (fault.what.clone(), vec![fault]))
-        .collect();
-    let others = faults
-        .iter()
-        .enumerate()
-        .filter(|(index, _)| !shown.contains(index));
-    let others: Vec<&FaultView> = others.map(|(_, fault)| fault).collect();
-    match others.len() {
-        0 => {}
-        count if alone == 0 => lanes.push((format!("{count} faults"), others)),
-        count => lanes.push((format!("+{count} faults"), others)),
-    }
-    lanes
-}
-
-fn lane_line(
-    model: &Model,
-    lab: &Lab,
-    name: &str,
-    faults: &[&FaultView],
-    width: u16,
-) -> Line<'static> {
-    let columns = width.saturating_sub(GUTTER);
-    let mut spans = vec![label(model, name)];
-    for column in 0..usize::from(columns) {
-        let strongest = faults
-            .iter()
-            .filter_map(|fault| mark(lab, fault, column, columns))
-            .max();
-        let (glyph, tint) = match strongest {
-            None => (" ", Tint::Plain),
-            Some(Mark::ToCome) => ("░", Tint::Dim),
-            Some(Mark::Over) => ("▒", Tint::Doubtful),
-            Some(Mark::Holds) => ("█", Tint::Bad),
-        };
-        spans.push(Span::styled(glyph, model.theme.style(tint)));
-    }
-    Line::from(spans)
-}
-
-/// How a fault shows in a column; where several do, the greatest wins.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum Mark {
-    ToCome,
-    Over,
-    Holds,
-}
-
-fn mark(lab: &Lab, fault: &FaultView, column: usize, columns: u16) -> Option<Mark> {
-    let until = place(lab, fault.to.unwrap_or(lab.end()), columns);
-    if column < place(lab, fault.from, columns) || column > until {
-        return None;
-    }
-    let behind = column <= place(lab, lab.view.now, columns);
-    Some(match (fault.active, fault.from <= lab.view.now) {
-        (true, _) if behind => Mark::Holds,
-        (false, true) => Mark::Over,
-        _ => Mark::ToCome,
-    })
-}
-
-fn ruler(model: &Model, lab: &Lab, width: u16) -> Line<'static> {
-    let columns = width.saturating_sub(GUTTER);
-    let since = |at: Instant| text::short(at.since(Instant::ZERO));
-    let (half, end) = (since(instant_at(lab, 1, 2)), since(lab.end()));
-    let head = place(lab, lab.view.now, columns) as u16;
-    let line = bars::axis(columns, '─', [Some("0"), Some(&half), Some(&end)], head);
-    Line::from(vec![
-        label(model, ""),
-        Span::styled(line, model.theme.style(Tint::Dim)),
-    ])
-}
-
-/// A line down through all rows where there is nothing else, and a mark on the ruler.
-fn draw_play_head(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
-    let columns = area.width.saturating_sub(GUTTER);
-    if columns == 0 {
-        return;
-    }
-    let x = area.x + GUTTER + place(lab, lab.view.now, columns) as u16;
-    let style = model.theme.style(Tint::Accent);
-    for row in 0..area.height {
-        let y = area.y + row;
-        let last = row + 1 == area.height;
-        let buffer = frame.buffer_mut();
-        if last {
-            buffer.set_string(x, y, "▲", style);
-        } else if buffer[(x, y)].symbol() == " " {
-            buffer.set_string(x, y, "│", style);
-        }
-    }
-}
-
 pub(super) fn label(model: &Model, name: &str) -> Span<'static> {
-    let name = text::left(
-        &text::fit(name, usize::from(GUTTER) - 1),
-        usize::from(GUTTER),
-    );
+    let name = text::left(name, usize::from(GUTTER) - 1) + " ";
     Span::styled(name, model.theme.style(Tint::Plain))
 }

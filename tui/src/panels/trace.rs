@@ -1,33 +1,39 @@
-//! The latest events in words, each with the event that caused it.
+//! The events in words, each with the event that caused it.
 
-use ratatui::Frame;
-use ratatui::layout::Rect;
 use seedbed_scenarios::view::LogLine;
 use seedbed_sim::EventId;
 
-use super::operations::latest;
-use super::table::{self, Align, Column, column, filling};
-use crate::model::{Lab, Model};
+use super::table::Width::{Name, Number, Rest};
+use super::table::{self, Column, column};
+use super::{Panel, PanelId};
 use crate::text;
 use crate::theme::Tint;
 
-const COLUMNS: &[Column<Lab, LogLine>] = &[
-    column("at ms", 8, Align::Right, 1, |_, l| {
-        (text::millis(l.at), Tint::Dim)
-    }),
-    column("event", 6, Align::Left, 3, |_, l| {
-        (l.event.to_string(), Tint::Dim)
-    }),
-    column("after", 6, Align::Left, 3, |_, l| match l.cause {
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::Trace,
+    title: "Trace",
+    about: "Every event so far, the latest last. Enter lists the causes and effects of the selected one.",
+    legend: || table::legend(COLUMNS),
+    aside: |_| "Enter follows an event".to_owned(),
+    line_count: |_, lab, _| lab.snapshot.trace.total,
+    draw: |_, lab, area, canvas| {
+        let selected = lab.list(PanelId::Trace).cursor;
+        table::draw(lab, COLUMNS, &lab.snapshot.trace, selected, area, canvas);
+    },
+};
+
+#[rustfmt::skip]
+const COLUMNS: &[Column<LogLine>] = &[
+    column("at ms", "when it happened", Number(8), 1, |_, it| (text::millis(it.at), Tint::Dim)),
+    column("event", "its number; @ goes to an event by number", Name(6), 2, |_, it| (it.event.to_string(), Tint::Dim)),
+    column("cause", "the event that caused it; – for none", Name(6), 3, |_, it| match it.cause {
         EventId::OUTSIDE => ("–".to_owned(), Tint::Dim),
         cause => (cause.to_string(), Tint::Dim),
     }),
-    filling("what", 14, Align::Left, 0, |_, l| {
-        (l.text.clone(), tint(&l.kind))
-    }),
+    column("what", "what happened", Rest(46), 0, |_, it| (it.text.clone(), tint(&it.kind))),
 ];
 
-/// How an event of a kind looks; the line's own words say the same.
+/// How an event of a kind looks. The line's own words say the same.
 fn tint(kind: &str) -> Tint {
     match kind {
         "drop" | "crash" | "halt" => Tint::Bad,
@@ -35,17 +41,4 @@ fn tint(kind: &str) -> Tint {
         "restart" | "boot" | "resume" => Tint::Good,
         _ => Tint::Plain,
     }
-}
-
-pub(super) fn aside(lab: &Lab) -> String {
-    match lab.scroll.trace {
-        0 => "latest events".to_owned(),
-        back => format!("{back} back from the latest"),
-    }
-}
-
-pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
-    let room = usize::from(area.height.saturating_sub(1));
-    let shown = latest(&lab.view.log, lab.scroll.trace, room);
-    table::draw(model, lab, COLUMNS, shown, area, frame);
 }

@@ -1,335 +1,214 @@
-//! A run behind the interface: a session that does nothing but keep its contract, driven by keys through the host.
+//! The interface under test, with a platform that records what it is asked to do.
 
-use std::sync::Arc;
+use std::cell::RefCell;
+use std::rc::Rc;
 
-use seedbed_scenarios::history::{History, Operation};
-use seedbed_scenarios::nemesis::Kind;
-use seedbed_scenarios::report::Report;
-use seedbed_scenarios::session::{Asked, Injection, Session};
-use seedbed_scenarios::trace::TraceEvent;
-use seedbed_scenarios::view::{AnomalyView, FaultView, LogLine, View, Window};
-use seedbed_sim::lockstep::Heard;
-use seedbed_sim::{Fault, FaultId, Instant, MessageSent, NodeId, Span};
+use ratatui::buffer::Buffer;
+use ratatui::layout::Position;
+use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::view::NodeView;
+use seedbed_sim::{Fault, Instant};
 
-use super::{LARGE, anomaly, view};
 use crate::actions::Key;
-use crate::host::{Flow, Host, Library};
+use crate::cli::explore::Desktop;
+use crate::cli::source::Source;
+use crate::host::{Flow, Host, Job, Platform, Stage};
 use crate::layout::Size;
-use crate::model::{Entry, Model, Tone};
+use crate::model::{Catalog, Goal, Lab, Model, Parent};
 use crate::theme::Theme;
 use crate::update::Input;
+use crate::{canvas, draw, text};
 
-/// A run of 250 steps, one each millisecond, in which a guarantee falls at steps 50 and 170. Faults hold once injected.
-#[derive(Clone)]
-struct Clockwork {
-    seed: u64,
-    step: u64,
-    /// What was injected, with the step it came after.
-    injected: Vec<(u64, FaultView)>,
+/// What has left the program.
+#[derive(Default)]
+pub(super) struct Outside {
+    /// Each file's name and text. A picture is the text of its cells.
+    pub(super) files: Vec<(String, String)>,
+    pub(super) clipboard: String,
+    /// If present, jobs wait here as if for slow threads.
+    pub(super) jobs: Option<Vec<Job>>,
 }
 
-const STEPS: u64 = 250;
-
-impl Session for Clockwork {
-    fn position(&self) -> u64 {
-        self.step
-    }
-    fn now(&self) -> Instant {
-        Instant::from_millis(self.step)
-    }
-    fn is_over(&self) -> bool {
-        self.step == STEPS
-    }
-    fn step(&mut self) -> bool {
-        let goes_on = !self.is_over();
-        self.step += u64::from(goes_on);
-        goes_on
-    }
-    fn step_hearing(&mut self, _: &mut Vec<Heard>) -> bool {
-        self.step()
-    }
-    fn tell(&self, _: &Heard) -> LogLine {
-        unreachable!("a clockwork records nothing")
-    }
-    fn run_until(&mut self, until: Instant) {
-        self.step = self.step.max((until.as_nanos() / 1_000_000).min(STEPS));
-    }
-    fn run_to_end(&mut self) {
-        self.step = STEPS;
-    }
-    fn run_to_anomaly(&mut self) -> bool {
-        let next = [50, 170].into_iter().find(|at| *at > self.step);
-        self.step = next.unwrap_or(STEPS);
-        next.is_some()
-    }
-    fn seek(&mut self, step: u64) {
-        self.step = step.min(STEPS);
-    }
-    fn seek_time(&mut self, at: Instant) {
-        self.step = (at.as_nanos() / 1_000_000).min(STEPS);
-    }
-    fn propose(&self, _: &Kind, _: NodeId, _: u64) -> Option<(Fault, String)> {
+impl Platform for Rc<RefCell<Outside>> {
+    fn spawn(&self, job: Job) -> Option<Job> {
+        match &mut self.borrow_mut().jobs {
+            Some(jobs) => jobs.push(job),
+            None => return Some(job),
+        }
         None
     }
-    fn inject(&mut self, injection: Injection) -> Result<FaultId, String> {
-        let step = self.step;
-        self.injected.retain(|(at, _)| *at <= step);
-        match injection {
-            Injection::Inject(fault) => {
-                let id = FaultId(self.injected.len() as u32);
-                let view = FaultView {
-                    id: Some(id),
-                    from: self.now(),
-                    to: None,
-                    what: format!("{fault:?}"),
-                    fault,
-                    active: true,
-                    by: None,
-                };
-                self.injected.push((step, view));
-                Ok(id)
-            }
-            Injection::Lift(id) => {
-                let now = self.now();
-                let found = self
-                    .injected
-                    .iter_mut()
-                    .find(|(_, f)| f.id == Some(id) && f.active);
-                let (_, fault) = found.ok_or_else(|| format!("{id} was lifted already"))?;
-                fault.active = false;
-                fault.to = Some(now);
-                Ok(id)
-            }
+
+    fn processors(&self) -> usize {
+        2
+    }
+
+    fn explanation_stages(&self) -> &'static [Stage] {
+        Desktop.explanation_stages()
+    }
+
+    fn save(&self, file: &str, contents: &[u8]) -> Result<(), String> {
+        let text = String::from_utf8(contents.to_vec()).unwrap();
+        self.borrow_mut().files.push((file.to_owned(), text));
+        Ok(())
+    }
+
+    fn save_picture(&self, stem: &str, cells: &Buffer) -> Result<String, String> {
+        self.save(stem, canvas::to_text(cells).as_bytes())
+            .map(|()| stem.to_owned())
+    }
+
+    fn copy(&self, text: &str) -> Result<(), String> {
+        self.borrow_mut().clipboard = text.to_owned();
+        Ok(())
+    }
+}
+
+/// The interface. Each input is followed by all the work that it starts.
+pub(crate) struct Driven {
+    pub(super) host: Host,
+    pub(super) outside: Rc<RefCell<Outside>>,
+}
+
+impl Driven {
+    pub(super) fn empty(size: Size, parent: Parent) -> Self {
+        let outside = Rc::<RefCell<Outside>>::default();
+        let host = Host::new(
+            Model::new(size, Theme::Mono, parent),
+            Box::new(Rc::clone(&outside)),
+        );
+        Self { host, outside }
+    }
+
+    pub(super) fn catalog(size: Size) -> Self {
+        let mut driven = Self::empty(size, Parent::Catalog);
+        driven.host.model.catalog = Catalog::load();
+        driven
+    }
+
+    pub(super) fn new(scenario: &str, size: Size) -> Self {
+        let mut driven = Self::empty(size, Parent::Shell);
+        driven.open(scenario).host.finish();
+        driven
+    }
+
+    pub(crate) fn at(scenario: &str, millis: u64, size: Size) -> Self {
+        let mut driven = Self::new(scenario, size);
+        driven.host.seek(Goal::Time(Instant::from_millis(millis)));
+        driven.host.model.notice = None;
+        driven
+    }
+
+    pub(super) fn open(&mut self, scenario: &str) -> &mut Self {
+        let text = Source::find(scenario).unwrap().text().unwrap();
+        self.host
+            .open(Variant::parse(scenario, &text).unwrap(), 1, None);
+        self
+    }
+
+    #[track_caller]
+    pub(super) fn send(&mut self, input: Input) -> &mut Self {
+        assert_eq!(self.host.send(input), Flow::GoOn, "{input:?}");
+        self.host.finish();
+        self
+    }
+
+    #[track_caller]
+    pub(super) fn press(&mut self, keys: &[Key]) -> &mut Self {
+        for key in keys {
+            self.send(Input::Key(*key));
         }
+        self
     }
-    fn fork(&self) -> Box<dyn Session> {
-        Box::new(self.clone())
-    }
-    fn view(&self, window: Window) -> View {
-        let mut view = view(window.columns);
-        view.window = window;
-        view.seed = self.seed;
-        view.step = self.step;
-        view.now = self.now();
-        view.ended = self.is_over().then(|| "out of steps".to_owned());
-        let found = [anomaly(50, 50), anomaly(170, 170)];
-        view.anomalies = found.into_iter().filter(|a| a.step <= self.step).collect();
-        let here = self.injected.iter().filter(|(at, _)| *at <= self.step);
-        view.faults = here.map(|(_, fault)| fault.clone()).collect();
-        view
-    }
-    fn trace(&self) -> Box<dyn Iterator<Item = LogLine> + '_> {
-        Box::new(std::iter::empty())
-    }
-    fn events(&self) -> Box<dyn Iterator<Item = TraceEvent> + '_> {
-        Box::new(std::iter::empty())
-    }
-    fn findings(&self) -> Vec<Arc<AnomalyView>> {
-        Vec::new()
-    }
-    fn messages(&self) -> Vec<MessageSent> {
-        Vec::new()
-    }
-    fn operations(&self) -> Vec<Operation> {
-        Vec::new()
-    }
-    fn history(&self) -> History {
-        History::new()
-    }
-    fn digest(&self) -> u64 {
-        self.seed * 1_000 + self.step
-    }
-    fn report(&self) -> Report {
-        panic!("the interface asks for no report")
-    }
-    fn measure(&self, _: &[Asked]) -> Result<Vec<Option<u64>>, String> {
-        panic!("the interface measures nothing")
-    }
-}
 
-struct Shelf;
-
-impl Library for Shelf {
-    fn entries(&self) -> Vec<Entry> {
-        super::entries()
+    #[track_caller]
+    pub(crate) fn type_keys(&mut self, keys: &str) -> &mut Self {
+        self.press(&keys.chars().map(Key::from).collect::<Vec<_>>())
     }
-    fn open(&self, source: &str, seed: u64) -> Result<Box<dyn Session>, String> {
-        match source {
-            "ddia/5-4" => Err("its file has a mistake in line 3".to_owned()),
-            _ => Ok(Box::new(Clockwork {
-                seed,
-                step: 0,
-                injected: Vec::new(),
-            })),
-        }
-    }
-}
 
-/// The interface and its run, before the first key.
-fn start() -> (Model, Host<Shelf>) {
-    (
-        Model::new(Shelf.entries(), LARGE, Theme::Mono),
-        Host::new(Shelf),
-    )
-}
-
-fn type_keys(model: &mut Model, host: &mut Host<Shelf>, keys: &str) {
-    for c in keys.chars() {
-        let key = match c {
-            '⏎' => Key::Enter,
-            '→' => Key::Right,
-            '←' => Key::Left,
-            '⇥' => Key::Tab,
-            c => Key::Char(c),
+    /// The first cell of the last occurrence of a text.
+    #[track_caller]
+    pub(super) fn find(&self, wanted: &str) -> Position {
+        let screen = self.screen();
+        let Some(offset) = screen.rfind(wanted) else {
+            panic!("no {wanted:?} in\n{screen}");
         };
-        assert_eq!(host.send(model, Input::Key(key)), Flow::GoOn);
+        let before: Vec<&str> = screen[..offset].split('\n').collect();
+        let row = before.len() - 1;
+        Position::new(text::width(before[row]) as u16, row as u16)
     }
-}
 
-fn step(model: &Model) -> u64 {
-    model.lab.as_ref().expect("a run is open").view.step
-}
-
-#[test]
-fn a_run_is_opened_stepped_and_stepped_back() {
-    let (mut model, mut host) = start();
-    type_keys(&mut model, &mut host, "⏎→→→←");
-    assert_eq!(step(&model), 2);
-    assert_eq!(model.lab.as_ref().unwrap().digest, 1_002);
-    type_keys(&mut model, &mut host, ">.<");
-    assert_eq!(step(&model), 3);
-    type_keys(&mut model, &mut host, "Gg");
-    assert_eq!(step(&model), 0);
-}
-
-#[test]
-fn anomalies_ahead_are_found_on_a_fork_and_those_behind_are_gone_back_to() {
-    let (mut model, mut host) = start();
-    type_keys(&mut model, &mut host, "⏎n");
-    assert_eq!(step(&model), 50);
-    assert_eq!(model.lab.as_ref().unwrap().known.len(), 1);
-    type_keys(&mut model, &mut host, "n");
-    assert_eq!(
-        (step(&model), model.lab.as_ref().unwrap().anomaly),
-        (170, 1)
-    );
-    type_keys(&mut model, &mut host, "N");
-    assert_eq!((step(&model), model.lab.as_ref().unwrap().anomaly), (50, 0));
-    type_keys(&mut model, &mut host, "nn");
-    assert_eq!(step(&model), 170, "there is no third");
-    assert_eq!(model.notice.as_ref().unwrap().tone, Tone::Bad);
-}
-
-#[test]
-fn playing_goes_on_between_events_and_stops_at_the_end() {
-    let (mut model, mut host) = start();
-    // 10 ms a second: two and a half seconds take 25 steps.
-    type_keys(&mut model, &mut host, "⏎ ");
-    let tick = Input::Tick(std::time::Duration::from_millis(25));
-    for _ in 0..100 {
-        assert_eq!(host.send(&mut model, tick.clone()), Flow::GoOn);
+    #[track_caller]
+    pub(super) fn click(&mut self, text: &str) -> &mut Self {
+        self.send(Input::Click(self.find(text)))
     }
-    assert_eq!(step(&model), 25);
-    type_keys(&mut model, &mut host, "++++++");
-    for _ in 0..100 {
-        assert_eq!(host.send(&mut model, tick.clone()), Flow::GoOn);
+
+    #[track_caller]
+    pub(super) fn shows(&mut self, text: &str) -> &mut Self {
+        self.find(text);
+        self
     }
-    assert_eq!(step(&model), STEPS);
-    assert!(!model.lab.unwrap().playing);
-}
 
-#[test]
-fn a_node_is_crashed_and_restarted_by_key() {
-    let (mut model, mut host) = start();
-    type_keys(&mut model, &mut host, "⏎→⇥c");
-    let faults = model.lab.as_ref().unwrap().view.faults.clone();
-    assert_eq!(faults.len(), 1);
-    assert_eq!(faults[0].fault, Fault::Crash { node: NodeId(1) });
-    type_keys(&mut model, &mut host, "→r");
-    assert!(!model.lab.as_ref().unwrap().view.faults[0].active);
-    // Before the crash there is none.
-    type_keys(&mut model, &mut host, "g");
-    assert_eq!(model.lab.unwrap().view.faults, vec![]);
-}
-
-#[test]
-fn a_cut_by_key_is_healed_by_the_same_keys() {
-    let (mut model, mut host) = start();
-    type_keys(&mut model, &mut host, "⏎→x⏎");
-    assert!(model.lab.as_ref().unwrap().view.faults[0].active);
-    type_keys(&mut model, &mut host, "→x⏎");
-    assert!(!model.lab.as_ref().unwrap().view.faults[0].active);
-}
-
-#[test]
-fn delay_by_key_goes_away_again() {
-    let (mut model, mut host) = start();
-    type_keys(&mut model, &mut host, "⏎→d⏎");
-    let fault = model.lab.as_ref().unwrap().view.faults[0].fault.clone();
-    assert!(matches!(fault, Fault::Delay { extra, .. } if extra == Span::from_millis(100)));
-    type_keys(&mut model, &mut host, "D");
-    assert!(!model.lab.as_ref().unwrap().view.faults[0].active);
-}
-
-#[test]
-fn the_next_seed_is_another_run_from_the_beginning() {
-    let (mut model, mut host) = start();
-    type_keys(&mut model, &mut host, "⏎→→sss");
-    assert_eq!(
-        (step(&model), model.lab.as_ref().unwrap().view.seed),
-        (0, 4)
-    );
-    type_keys(&mut model, &mut host, "S");
-    assert_eq!(model.lab.as_ref().unwrap().view.seed, 3);
-}
-
-#[test]
-fn a_run_that_cannot_be_opened_leaves_the_catalog_and_says_why() {
-    let (mut model, mut host) = start();
-    type_keys(&mut model, &mut host, "jj⏎");
-    assert!(model.lab.is_none());
-    assert_eq!(
-        model.notice.unwrap().text,
-        "its file has a mistake in line 3"
-    );
-}
-
-#[test]
-fn the_view_always_fits_the_screen() {
-    let (mut model, mut host) = start();
-    type_keys(&mut model, &mut host, "⏎>>");
-    let fits = |model: &Model| {
-        let lab = model.lab.as_ref().unwrap();
-        lab.view.window == model.window()
-            && lab.view.lag[0].entries.len() == usize::from(model.window().columns)
-    };
-    assert!(fits(&model));
-    for size in [
-        Size {
-            width: 80,
-            height: 24,
-        },
-        Size {
-            width: 200,
-            height: 60,
-        },
-    ] {
-        assert_eq!(host.send(&mut model, Input::Resize(size)), Flow::GoOn);
-        assert!(fits(&model), "{size:?}");
+    #[track_caller]
+    pub(super) fn hides(&mut self, text: &str) -> &mut Self {
+        let screen = self.screen();
+        assert!(!screen.contains(text), "{text:?} in\n{screen}");
+        self
     }
-    for keys in ["2z", "[[", ">", "]", "6kk"] {
-        type_keys(&mut model, &mut host, keys);
-        assert!(fits(&model), "{keys}");
-    }
-}
 
-#[test]
-fn leaving_a_run_lets_go_of_it_and_leaving_the_catalog_ends_the_program() {
-    let (mut model, mut host) = start();
-    type_keys(&mut model, &mut host, "⏎q");
-    assert!(model.lab.is_none());
-    assert_eq!(
-        host.send(&mut model, Input::Key(Key::Char('q'))),
-        Flow::Leave
-    );
+    /// The screen's cells. The digest is zeroed: it has tests of its own, and changes with every change of the world.
+    pub(super) fn cells(&self) -> Buffer {
+        let mut model = self.host.model.clone();
+        if let Some(lab) = &mut model.lab {
+            lab.snapshot.digest = 0;
+        }
+        draw::screen(&model)
+    }
+
+    pub(super) fn screen(&self) -> String {
+        canvas::to_text(&self.cells())
+            .lines()
+            .flat_map(|line| [line.trim_end(), "\n"])
+            .collect()
+    }
+
+    /// The focused panel or the open page.
+    pub(super) fn focused(&self) -> String {
+        canvas::to_text(&draw::focused_cells(&self.host.model).1)
+    }
+
+    pub(crate) fn lab(&self) -> &Lab {
+        self.host.model.lab.as_ref().expect("a run is open")
+    }
+
+    pub(super) fn lab_mut(&mut self) -> &mut Lab {
+        self.host.model.lab.as_mut().expect("a run is open")
+    }
+
+    pub(crate) fn digest(&self) -> u64 {
+        self.lab().snapshot.digest
+    }
+
+    pub(super) fn step(&self) -> u64 {
+        self.lab().view.step
+    }
+
+    pub(super) fn now(&self) -> Instant {
+        self.lab().view.now
+    }
+
+    pub(super) fn node(&self, name: &str) -> &NodeView {
+        self.lab()
+            .view
+            .nodes
+            .iter()
+            .find(|it| it.name == name)
+            .expect("a node")
+    }
+
+    pub(super) fn active_faults(&self) -> Vec<Fault> {
+        self.lab()
+            .active_faults()
+            .map(|it| it.fault.clone())
+            .collect()
+    }
 }

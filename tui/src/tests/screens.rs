@@ -1,148 +1,140 @@
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
+//! Snapshots of every panel and screen, at three sizes and in all themes.
+//!
+//! All themes must draw the same characters, so a snapshot holds them once. Below them, each theme lists its styles with the
+//! number of cells and a checksum of their positions.
+
+use std::collections::BTreeMap;
+use std::fmt::Write;
+
+use ratatui::buffer::Buffer;
 use ratatui::style::Color;
 
-use super::{LARGE, SMALL, catalog, lab, look_again};
-use crate::actions::{Action, Key, REGISTRY};
-use crate::draw::draw;
+use super::{Driven, HUGE, LARGE, SMALL};
 use crate::layout::Size;
-use crate::model::Model;
-use crate::panels::overlays;
-use crate::theme::Theme;
-use crate::update::{Input, update};
+use crate::picture;
+use crate::theme::{Theme, Tint};
 
-pub(super) fn screen(model: &Model) -> Terminal<TestBackend> {
-    let backend = TestBackend::new(model.size.width, model.size.height);
-    let mut terminal = Terminal::new(backend).expect("a test screen");
-    terminal
-        .draw(|frame| draw(model, frame))
-        .expect("a test screen");
-    terminal
-}
-
-fn press(model: &mut Model, keys: &[Key]) {
-    for key in keys {
-        update(model, Input::Key(*key));
-        if model.lab.is_some() {
-            look_again(model);
+fn snapshot(name: &str, mut driven: Driven, keys: &str) {
+    driven.type_keys(keys);
+    let mut all = String::new();
+    for size in [SMALL, LARGE, HUGE] {
+        driven.host.resize(size);
+        let text = driven.screen();
+        writeln!(all, "== {}x{}\n{text}", size.width, size.height).unwrap();
+        for theme in Theme::ALL {
+            driven.host.model.theme = theme;
+            assert_eq!(driven.screen(), text, "{theme}");
+            writeln!(all, "{theme}: {}\n", styles(&driven.cells(), theme)).unwrap();
         }
     }
+    insta::assert_snapshot!(name, all);
+}
+
+fn styles(cells: &Buffer, theme: Theme) -> String {
+    let mut styles = BTreeMap::<String, (u32, u16)>::new();
+    let allowed = colours(theme);
+    for (position, cell) in (0..)
+        .zip(&cells.content)
+        .filter(|(_, it)| it.symbol() != " ")
+    {
+        assert!(allowed.contains(&cell.fg), "{cell:?} in {theme}");
+        assert_eq!(cell.bg == Color::Reset, theme == Theme::Mono, "{cell:?}");
+        let style = format!("{} on {} {:?}", cell.fg, cell.bg, cell.modifier);
+        let (count, checksum) = styles.entry(style.replace(" NONE", "")).or_default();
+        *count += 1;
+        *checksum = checksum.wrapping_mul(31).wrapping_add(position);
+    }
+    let styles = styles
+        .iter()
+        .map(|(style, (count, sum))| format!("{style} ×{count} #{sum:04x}"));
+    styles.collect::<Vec<_>>().join(", ")
+}
+
+/// A theme's background, then its colours of text.
+pub(crate) fn colours(theme: Theme) -> Vec<Color> {
+    use Tint::*;
+    let tints = [Plain, Dim, Strong, Accent, Good, Doubtful, Bad]
+        .into_iter()
+        .chain((0..4).map(Category));
+    [theme.background().bg]
+        .into_iter()
+        .chain(tints.map(|it| theme.style(it).fg))
+        .map(Option::unwrap_or_default)
+        .collect()
 }
 
 macro_rules! snapshots {
-    ($($name:ident: $model:expr, $keys:expr;)*) => {$(
+    ($($name:ident: $driven:expr, $keys:literal;)*) => {$(
         #[test]
         fn $name() {
-            let mut model = $model;
-            press(&mut model, &$keys);
-            insta::assert_snapshot!(screen(&model).backend());
+            snapshot(stringify!($name), $driven, $keys);
         }
     )*};
 }
 
+fn stale_read() -> Driven {
+    Driven::new("ddia/5-3", SMALL)
+}
+
+fn failover() -> Driven {
+    Driven::at("failover/lost-writes", 1_100, SMALL)
+}
+
 snapshots! {
-    catalog_large: catalog(LARGE), [Key::Down];
-    catalog_small: catalog(SMALL), [];
-    catalog_filtered: catalog(SMALL), [Key::Char('/'), Key::Char('5'), Key::Char('-'), Key::Char('4')];
-    lab_large: lab(LARGE), [];
-    lab_small: lab(SMALL), [];
-    lab_small_with_operations_in_focus: lab(SMALL), [Key::Char('3')];
-    lab_small_with_anomalies_in_focus: lab(SMALL), [Key::Char('4')];
-    lab_small_with_the_trace_in_focus: lab(SMALL), [Key::Char('6')];
-    lab_at_the_smallest_size: lab(Size { width: 60, height: 16 }), [Key::Char('3')];
-    lab_zoomed_on_the_lag_in_time: lab(SMALL), [Key::Char('2'), Key::Char('z'), Key::Char('t')];
-    help_large: lab(LARGE), [Key::Char('?')];
-    help_small: catalog(SMALL), [Key::Char('?'), Key::PageDown];
-    palette: lab(SMALL), [Key::Char(':'), Key::Char('l'), Key::Char('i'), Key::Char('n')];
-    picker: lab(SMALL), [Key::Char('x')];
-    picker_of_delay: lab(SMALL), [Key::Char('d'), Key::Char('+')];
-    story: lab(SMALL), [Key::Char('4'), Key::Enter];
-    too_small: lab(Size { width: 40, height: 10 }), [];
+    catalog: Driven::catalog(SMALL), "jj";
+    tour: Driven::catalog(SMALL), "⏎n";
+    lab: stale_read(), "n";
+    diagram: stale_read(), "n0";
+    cluster: Driven::at("quorum/two-sites", 310, SMALL), "vv";
+    nodes: failover(), "1";
+    lag: Driven::at("lag/crash-catch-up", 1_230, SMALL), "2";
+    operations: failover(), "3k";
+    anomalies: Driven::at("lag/generated-load", 900, SMALL), "44";
+    timeline: failover(), "m55>>>>>";
+    trace: stale_read(), "n6";
+    in_flight: stale_read(), "n7";
+    storage: Driven::at("src/tests/engines.toml", 700, SMALL), "8";
+    protocol: failover(), "9";
+    help: stale_read(), "3?";
+    card: stale_read(), "Ai";
+    why: stale_read(), "nw";
+    event: stale_read(), "nw2E";
+    branches: stale_read(), "nAL";
+    sweep: stale_read(), "W";
+    palette: stale_read(), ":link";
+    values: stale_read(), ":routing⏎";
+    faults: stale_read(), "\tfclock↓";
 }
 
 #[test]
-fn every_size_can_be_drawn() {
-    for (width, height) in [
-        (1, 1),
-        (60, 16),
-        (61, 30),
-        (99, 29),
-        (100, 30),
-        (80, 60),
-        (300, 20),
-        (250, 100),
-    ] {
-        for keys in [
-            vec![],
-            vec![Key::Char('5')],
-            vec![Key::Char('7'), Key::Char('z')],
-            vec![Key::Char('?')],
-        ] {
-            let mut model = lab(Size { width, height });
-            press(&mut model, &keys);
-            screen(&model);
-        }
-        screen(&catalog(Size { width, height }));
-    }
-}
-
-#[test]
-fn no_colour_is_used_where_none_is_wanted() {
-    for model in [lab(LARGE), catalog(LARGE)] {
-        let terminal = screen(&model);
-        let cells = terminal.backend().buffer().content();
-        let coloured = cells
-            .iter()
-            .find(|c| c.fg != Color::Reset || c.bg != Color::Reset);
-        assert_eq!(coloured, None);
-    }
-    let mut model = lab(LARGE);
-    model.theme = Theme::Dark;
-    let terminal = screen(&model);
-    assert!(
-        terminal
-            .backend()
-            .buffer()
-            .content()
-            .iter()
-            .any(|c| c.fg != Color::Reset)
-    );
-}
-
-#[test]
-fn the_help_lists_every_key_of_every_action() {
-    let lines: Vec<String> = overlays::help_lines(&lab(LARGE))
-        .iter()
-        .map(ToString::to_string)
-        .collect();
-    for spec in REGISTRY {
-        let keys = overlays::keys(spec);
-        let told = |line: &&String| line.starts_with(&keys) && line.contains(spec.description);
-        assert_eq!(
-            lines.iter().filter(told).count(),
-            spec.contexts.len(),
-            "{spec:?}"
-        );
-    }
-}
-
-#[test]
-fn a_footer_always_says_how_to_get_help_and_how_to_leave() {
-    for size in [
-        LARGE,
-        SMALL,
+fn a_screen_that_is_too_small_says_so_and_takes_no_keys() {
+    let mut driven = Driven::new(
+        "ddia/5-3",
         Size {
-            width: 60,
-            height: 16,
+            width: 50,
+            height: 10,
         },
-    ] {
-        for model in [lab(size), catalog(size)] {
-            let shown = screen(&model).backend().to_string();
-            for action in [Action::Help, Action::Back] {
-                let spec = crate::actions::in_context(model.context()).find(|s| s.action == action);
-                let hint = spec.and_then(|s| s.hint).expect("a hint");
-                assert!(shown.contains(hint), "{hint} at {size:?}:\n{shown}");
-            }
+    );
+    driven
+        .type_keys("→c")
+        .shows("at least 60x16; this is 50x10");
+    assert_eq!(driven.step(), 0);
+}
+
+/// WCAG 2, success criterion 1.4.3.
+#[test]
+fn every_colour_can_be_read_on_its_background() {
+    let luminance = |colour| {
+        let [red, green, blue] = picture::rgb(colour)
+            .unwrap()
+            .map(|it| ((f64::from(it) / 255.0 + 0.055) / 1.055).powf(2.4));
+        0.2126 * red + 0.7152 * green + 0.0722 * blue + 0.05
+    };
+    for theme in [Theme::Dark, Theme::Light] {
+        let colours = colours(theme);
+        for colour in &colours[1..] {
+            let ratio = luminance(*colour) / luminance(colours[0]);
+            assert!(ratio.max(1.0 / ratio) >= 4.5, "{colour} in {theme}");
         }
     }
 }

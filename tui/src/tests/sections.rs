@@ -6,12 +6,8 @@ use seedbed_scenarios::session::{self, Keep};
 use seedbed_scenarios::view::*;
 use seedbed_sim::Seed;
 
-use super::screens::screen;
-use super::{LARGE, SMALL, lab, view};
-use crate::actions::Key;
+use super::{Driven, LARGE, SMALL};
 use crate::layout::Size;
-use crate::model::Model;
-use crate::update::{Input, update};
 
 fn part(kind: PartKind, from: u64, to: u64, label: &str) -> PartView {
     PartView {
@@ -96,23 +92,9 @@ fn shore() -> SectionView {
 
 /// The panel on a screen of this size, after these keys.
 fn panel(size: Size, sections: &[SectionView], keys: &str) -> String {
-    let mut model = lab(size);
-    for key in keys.chars() {
-        update(&mut model, Input::Key(Key::Char(key)));
-    }
-    look_at(&mut model, sections);
-    screen(&model).backend().to_string()
-}
-
-fn look_at(model: &mut Model, sections: &[SectionView]) {
-    let window = model.window();
-    assert!(window.logs, "the panel is shown, so sections are asked for");
-    let view = View {
-        sections: sections.to_vec(),
-        ..view(window.columns)
-    };
-    let view = Box::new(view);
-    update(model, Input::Viewed { view, digest: 0 });
+    let mut driven = Driven::at("ddia/5-3", 100, size);
+    driven.type_keys(keys).lab_mut().view.sections = sections.to_vec();
+    driven.focused()
 }
 
 #[test]
@@ -131,7 +113,7 @@ fn where_rows_have_no_room_a_line_says_how_many() {
     section.bars.rows = many.collect();
     let shown = panel(SMALL, &[section], "9");
     assert!(shown.contains("bay-3 "), "{shown}");
-    assert!(shown.contains("more rows not shown"), "{shown}");
+    assert!(shown.contains(" more ┛"), "{shown}");
 }
 
 #[test]
@@ -150,7 +132,7 @@ fn a_section_that_no_family_has_is_told_by_the_report_and_drawn_as_a_picture() {
 
     let view = View {
         sections: vec![tides(), shore()],
-        ..view(1)
+        ..Driven::at("ddia/5-3", 100, SMALL).lab().view.clone()
     };
     let picture = draw::sections_of(&view).svg(Theme::Light);
     for words in [

@@ -3,13 +3,8 @@
 use seedbed_scenarios::view::*;
 use seedbed_sim::NodeId;
 
-use super::screens::screen;
-use super::{LARGE, SMALL, lab, view};
-use crate::actions::Key;
+use super::{Driven, LARGE, SMALL};
 use crate::layout::{self, Size};
-use crate::model::Model;
-use crate::panels::PanelId;
-use crate::update::{Effect, Input, update};
 
 fn fact(label: &'static str, rank: u8, text: &str) -> FactView {
     FactView {
@@ -287,7 +282,7 @@ fn store(node: u32, engine: &str, about: &str, inside: Option<InsideView>) -> St
 
 fn event(millis: u64, text: &str) -> EventView {
     EventView {
-        at: super::ms(millis),
+        at: seedbed_sim::Instant::from_millis(millis),
         text: text.to_owned(),
     }
 }
@@ -304,21 +299,12 @@ fn lsm_store() -> StorageView {
 }
 
 /// The lab with its storage panel in focus, and in it as many of these as there is room for.
-fn showing(size: Size, stores: &[StorageView]) -> Model {
-    let mut model = lab(size);
-    update(&mut model, Input::Key(Key::Char('8')));
-    let window = model.window();
-    let mut shown = view(window.columns);
-    shown.window = window;
-    let asked = window.storage.iter().flatten().count();
-    shown.storage = stores.iter().take(asked).cloned().collect();
-    let viewed = Input::Viewed {
-        view: Box::new(shown),
-        digest: 0,
-    };
-    assert_eq!(update(&mut model, viewed), Vec::<Effect>::new());
-    model.notice = None;
-    model
+fn showing(size: Size, stores: &[StorageView]) -> Driven {
+    let mut driven = Driven::at("ddia/5-3", 100, size);
+    driven.type_keys("8");
+    let storage = &mut driven.lab_mut().view.storage;
+    *storage = stores.iter().take(storage.len()).cloned().collect();
+    driven
 }
 
 #[test]
@@ -348,24 +334,24 @@ fn every_kind_of_storage_at_both_sizes() {
     for (engine, shape, about) in engines {
         let one = store(1, engine, about, Some(inside(shape)));
         for (name, size) in [("large", LARGE), ("small", SMALL)] {
-            let model = showing(size, std::slice::from_ref(&one));
-            insta::assert_snapshot!(format!("storage_{engine}_{name}"), screen(&model).backend());
+            let driven = showing(size, std::slice::from_ref(&one));
+            insta::assert_snapshot!(format!("storage_{engine}_{name}"), driven.focused());
         }
     }
 }
 
 #[test]
 fn two_engines_side_by_side() {
-    let model = showing(LARGE, &[btree_store(), lsm_store()]);
-    insta::assert_snapshot!(screen(&model).backend());
+    let driven = showing(LARGE, &[btree_store(), lsm_store()]);
+    insta::assert_snapshot!(driven.focused());
 }
 
 #[test]
 fn a_node_that_is_down_shows_no_storage() {
     let down = store(2, "hash", "a hash-indexed log: writes append", None);
     for size in [LARGE, SMALL] {
-        let model = showing(size, &[down.clone(), lsm_store()]);
-        let shown = screen(&model).backend().to_string();
+        let driven = showing(size, &[down.clone(), lsm_store()]);
+        let shown = driven.screen();
         assert!(shown.contains("This node is down."), "{shown}");
     }
 }
@@ -381,13 +367,11 @@ fn every_size_of_storage_can_be_drawn() {
         (300, 20),
         (250, 100),
     ] {
-        for keys in ["", "8"] {
+        for zoomed in [false, true] {
             let stores = [btree_store(), lsm_store()];
-            let mut model = showing(Size { width, height }, &stores);
-            for key in keys.chars() {
-                update(&mut model, Input::Key(Key::Char(key)));
-            }
-            let shown = screen(&model).backend().to_string();
+            let mut driven = showing(Size { width, height }, &stores);
+            driven.lab_mut().zoomed = zoomed;
+            let shown = driven.screen();
             assert!(shown.contains("write 3.42 ×"), "{width}×{height}\n{shown}");
         }
     }
@@ -397,8 +381,8 @@ fn every_size_of_storage_can_be_drawn() {
 fn what_matters_most_stays_where_there_is_little_room() {
     let smallest = layout::SMALLEST;
     for stores in [[btree_store(), lsm_store()], [lsm_store(), btree_store()]] {
-        let model = showing(smallest, &stores);
-        let shown = screen(&model).backend().to_string();
+        let driven = showing(smallest, &stores);
+        let shown = driven.screen();
         for part in ["amplification", "doing", "8 Storage"] {
             assert!(shown.contains(part), "no {part} in\n{shown}");
         }
@@ -409,11 +393,13 @@ fn what_matters_most_stays_where_there_is_little_room() {
     }
 }
 
-fn asked(model: &Model) -> Vec<u32> {
-    model
-        .window()
+fn asked(driven: &Driven) -> Vec<u32> {
+    driven
+        .lab()
+        .view
+        .window
         .storage
-        .into_iter()
+        .iter()
         .flatten()
         .map(|id| id.0)
         .collect()
@@ -421,54 +407,33 @@ fn asked(model: &Model) -> Vec<u32> {
 
 #[test]
 fn storage_is_asked_for_only_where_it_is_shown() {
-    let mut model = lab(LARGE);
-    assert_eq!(asked(&model), Vec::<u32>::new());
-    update(&mut model, Input::Key(Key::Char('8')));
-    assert_eq!(asked(&model), [0, 1]);
-    update(&mut model, Input::Key(Key::Char('3')));
-    assert_eq!(asked(&model), Vec::<u32>::new());
-    let mut model = lab(SMALL);
-    update(&mut model, Input::Key(Key::Char('8')));
-    assert_eq!(asked(&model), [0]);
+    let mut driven = Driven::at("ddia/5-3", 100, LARGE);
+    assert!(asked(&driven).is_empty());
+    assert_eq!(asked(driven.type_keys("8")), [0, 1]);
+    assert!(asked(driven.type_keys("0")).is_empty());
 }
 
 #[test]
-fn keys_choose_whose_storage_is_shown() {
-    let press = |model: &mut Model, keys: &[Key]| {
-        for key in keys {
-            update(model, Input::Key(*key));
-        }
-    };
-    let mut model = lab(LARGE);
-    press(&mut model, &[Key::Char('8'), Key::Tab]);
-    assert_eq!(asked(&model), [1, 2]);
-    press(&mut model, &[Key::Char('b')]);
-    assert_eq!(asked(&model), [1, 0], "l1 beside f1");
-    press(&mut model, &[Key::Char('b')]);
-    assert_eq!(asked(&model), [1, 2], "and round again");
-    press(&mut model, &[Key::Down]);
-    assert_eq!(asked(&model), [2, 0]);
-    press(&mut model, &[Key::Down]);
-    assert_eq!(asked(&model), [2, 0], "clients keep nothing");
-    press(&mut model, &[Key::Tab]);
-    assert_eq!(asked(&model), [0, 1], "a client is selected");
-    // A narrow screen has room for one.
-    let mut model = lab(SMALL);
-    press(&mut model, &[Key::Char('8'), Key::Char('b')]);
-    assert_eq!(asked(&model), [0]);
-    assert!(model.notice.is_some());
-}
+fn keys_and_clicks_choose_whose_storage_is_shown() {
+    let mut driven = Driven::at("ddia/5-3", 100, LARGE);
+    assert_eq!(asked(driven.type_keys("8\t")), [1, 2]);
+    assert_eq!(asked(driven.type_keys("b")), [1, 0]);
+    assert_eq!(asked(driven.type_keys("b")), [1, 2], "and round again");
+    assert_eq!(
+        asked(driven.type_keys("jj")),
+        [2, 0],
+        "clients keep nothing"
+    );
+    assert_eq!(
+        asked(driven.type_keys("\t")),
+        [0, 1],
+        "a client is selected"
+    );
+    assert_eq!(asked(driven.click("follower-2 follower")), [2, 0]);
 
-#[test]
-fn a_click_on_a_node_shows_its_storage() {
-    let mut model = showing(LARGE, &[btree_store(), lsm_store()]);
-    let lab = model.lab.as_ref().unwrap();
-    let nodes = layout::lab(LARGE, lab).find(PanelId::Nodes).unwrap();
-    let click = Input::Click {
-        column: nodes.x + 4,
-        row: nodes.y + 4,
-    };
-    update(&mut model, click);
-    assert_eq!(model.lab.as_ref().unwrap().focus, PanelId::Storage);
-    assert_eq!(asked(&model), [2, 0]);
+    let mut narrow = Driven::at("ddia/5-3", 100, SMALL);
+    assert_eq!(
+        asked(narrow.type_keys("8b").shows("room for one node")),
+        [0]
+    );
 }

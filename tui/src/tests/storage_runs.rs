@@ -1,7 +1,6 @@
 //! The storage panel over a real run, with five engines side by side.
 
-use super::real::Driven;
-use super::{LARGE, SMALL};
+use super::{Driven, LARGE, SMALL};
 use crate::actions::Key;
 
 const SCENARIO: &str = "src/tests/engines.toml";

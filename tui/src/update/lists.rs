@@ -1,122 +1,158 @@
-//! Moving through lists, and typing into filters.
+//! Moving through lists, searching them, and opening their lines.
 
-use super::*;
-use crate::panels::first_shown;
+use super::panels::current_layout;
+use super::{Effect, NOTHING, Reaction, lab, overlays, perform, run, time};
+use crate::actions::Action;
+use crate::layout;
+use crate::menus::MenuKind;
+use crate::model::{Command, Lab, List, Model, Overlay};
+use crate::panels::{self, PanelId};
 
-/// Adds a character to what is being typed.
-pub(super) fn type_text(model: &mut Model, c: char) {
-    if let Some(Overlay::Palette { query, selected }) = &mut model.overlay {
-        query.push(c);
-        *selected = 0;
-    } else if let Some(Overlay::Faults(chooser)) = &mut model.overlay {
-        chooser.query.push(c);
-        (chooser.selected, chooser.number) = (0, 0);
-    } else {
-        model.catalog.filter.push(c);
-        model.catalog.selected = 0;
+/// An index moved within a list of `count` items.
+pub(super) fn moved(index: usize, by: isize, count: usize) -> usize {
+    let last = count.saturating_sub(1);
+    index.min(last).saturating_add_signed(by).min(last)
+}
+
+/// Moves by some lines in whatever has the focus; down if positive.
+pub(super) fn shift(model: &mut Model, by: isize) -> Reaction {
+    if model.overlay.is_some() {
+        return overlays::shift(model, by);
     }
+    let (Some(layout), Some(lab)) = (current_layout(model), &model.lab) else {
+        model.catalog.selected = moved(model.catalog.selected, by, model.catalog.shown().len());
+        return NOTHING;
+    };
+    let area = layout::inside(layout.find(lab.focus).unwrap_or_default());
+    let line = moved(selected_line(lab), by, panels::line_count(model, lab, area));
+    select_line(self::lab(model)?, line);
+    NOTHING
 }
 
-/// Takes away its last character.
-pub(super) fn erase(model: &mut Model) {
-    if let Some(Overlay::Palette { query, selected }) = &mut model.overlay {
-        query.pop();
-        *selected = 0;
-    } else if let Some(Overlay::Faults(chooser)) = &mut model.overlay {
-        chooser.query.pop();
-        (chooser.selected, chooser.number) = (0, 0);
-    } else {
-        model.catalog.filter.pop();
-        model.catalog.selected = 0;
-    }
-}
-
-fn moved(index: usize, by: isize, count: usize) -> usize {
-    index.saturating_add_signed(by).min(count.saturating_sub(1))
-}
-
-fn scrolled(scroll: u16, by: isize, most: usize) -> u16 {
-    let to = usize::from(scroll).saturating_add_signed(by).min(most);
-    u16::try_from(to).unwrap_or(u16::MAX)
-}
-
-/// Moves by so many lines in whatever is in focus: down for positive numbers.
-pub(super) fn shift(model: &mut Model, by: isize) {
-    let help_most = usize::from(overlays::help_scroll_most(model));
-    let screen = model.screen();
-    match &mut model.overlay {
-        Some(Overlay::Help { scroll }) => *scroll = scrolled(*scroll, by, help_most),
-        Some(Overlay::Palette { query, selected }) => {
-            *selected = moved(*selected, by, actions::palette(screen, query).len());
-        }
-        Some(Overlay::Picker(picker)) => {
-            picker.selected = moved(picker.selected, by, picker.links.len());
-        }
-        Some(Overlay::Faults(chooser)) => {
-            chooser.selected = moved(chooser.selected, by, chooser.found().len());
-            chooser.number = 0;
-        }
-        Some(Overlay::Story { scroll, .. }) => *scroll = scrolled(*scroll, by, 200),
-        None => match &mut model.lab {
-            Some(lab) => shift_in_lab(model.size, lab, by),
-            None => {
-                let count = model.catalog.shown().len();
-                model.catalog.selected = moved(model.catalog.selected, by, count);
-            }
-        },
-    }
-}
-
-/// Lists that end in the latest are scrolled back by going up.
-fn shift_in_lab(size: Size, lab: &mut Lab, by: isize) {
-    let rect = layout::lab(size, lab).find(lab.focus);
-    // A frame takes two lines, a heading one.
-    let room = rect.map_or(0, |rect| usize::from(rect.height.saturating_sub(3)));
-    let view = &lab.view;
+/// The selected line of the focused panel, counted among those that match its search.
+pub(super) fn selected_line(lab: &Lab) -> usize {
+    let cursor = lab.list(lab.focus).cursor;
     match lab.focus {
-        PanelId::Nodes => lab.node = moved(lab.node, by, view.nodes.len()),
-        PanelId::Anomalies => lab.anomaly = moved(lab.anomaly, by, lab.known.len()),
-        PanelId::Operations => {
-            let most = view.operations.len().saturating_sub(room);
-            lab.scroll.operations = scrolled(lab.scroll.operations, -by, most);
+        PanelId::Diagram | PanelId::Cluster | PanelId::Storage => lab.node,
+        PanelId::Nodes => panels::matching_nodes(lab).partition_point(|it| *it < lab.node),
+        PanelId::Anomalies => panels::selected_anomaly_line(lab),
+        PanelId::Operations | PanelId::Trace => cursor.unwrap_or(usize::MAX),
+        PanelId::InFlight | PanelId::Lag | PanelId::Timeline | PanelId::Sections => {
+            cursor.unwrap_or(0)
         }
-        PanelId::Trace => {
-            let most = view.log.len().saturating_sub(room);
-            lab.scroll.trace = scrolled(lab.scroll.trace, -by, most);
+    }
+}
+
+pub(super) fn select_line(lab: &mut Lab, line: usize) {
+    match lab.focus {
+        PanelId::Diagram | PanelId::Cluster | PanelId::Storage => lab.node = line,
+        PanelId::Nodes => {
+            lab.node = panels::matching_nodes(lab)
+                .get(line)
+                .copied()
+                .unwrap_or(lab.node);
         }
+        PanelId::Anomalies => {
+            lab.incident = match &lab.list(PanelId::Anomalies).matches {
+                Some(matches) => matches.get(line).copied().unwrap_or(lab.incident),
+                None => line,
+            };
+        }
+        panel => lab.list_mut(panel).cursor = Some(line),
+    }
+}
+
+/// Opens the selected line of whatever has the focus.
+pub(super) fn confirm(model: &mut Model) -> Reaction {
+    match (&model.overlay, &model.lab) {
+        (Some(Overlay::Menu(menu)), _) => {
+            let command = menu
+                .items
+                .get(menu.selected)
+                .ok_or("Nothing matches. Esc closes this.")?
+                .command
+                .clone();
+            if matches!(command, Command::Do(_)) {
+                model.overlay = None;
+            }
+            run(model, command)
+        }
+        (Some(Overlay::Page(_)), _) => overlays::follow(model, None),
+        (None, Some(_)) => look_closer(model),
+        (None, None) => {
+            model.catalog.typing = false;
+            match model.catalog.shown().get(model.catalog.selected) {
+                Some(Some(entry)) => Ok(vec![Effect::Open(entry.name.clone())]),
+                Some(None) => perform(model, Action::Tour),
+                None => Err("No scenario matches.".to_owned()),
+            }
+        }
+    }
+}
+
+fn look_closer(model: &mut Model) -> Reaction {
+    let lab = lab(model)?;
+    let cursor = lab.list(lab.focus).cursor;
+    let command = match lab.focus {
+        PanelId::Anomalies if !lab.incidents().is_empty() => {
+            let index = lab.incident;
+            return Ok([time::show_incident(model, index)?, overlays::why(model)?].concat());
+        }
+        PanelId::Diagram => lab.event.map(Command::Inspect),
+        PanelId::Operations => lab
+            .snapshot
+            .operations
+            .at(cursor)
+            .map(|it| Command::Inspect(it.event)),
+        PanelId::Trace => lab
+            .snapshot
+            .trace
+            .at(cursor)
+            .map(|it| Command::Inspect(it.event)),
         PanelId::InFlight => {
-            let most = view.in_flight.len().saturating_sub(room);
-            lab.scroll.in_flight = scrolled(lab.scroll.in_flight, by, most);
+            let messages = panels::matching_messages(lab);
+            let index = messages.get(cursor.unwrap_or(0)).or(messages.last());
+            index.map(|index| Command::Menu(MenuKind::Fate(*index)))
         }
-        PanelId::Timeline => {
-            let most = view.faults.len().saturating_sub(room);
-            lab.scroll.timeline = scrolled(lab.scroll.timeline, by, most);
+        _ => None,
+    };
+    match command {
+        Some(command) => run(model, command),
+        None => {
+            lab.zoomed = !lab.zoomed;
+            NOTHING
         }
-        PanelId::Storage | PanelId::Sections => {
-            let replicas = view.nodes.iter().filter(|node| node.is_replica).count();
-            lab.node = moved(lab.node.min(replicas.saturating_sub(1)), by, replicas);
-        }
-        PanelId::Lag => {}
     }
 }
 
-/// Selects the node on a line of its panel, whose first line is a heading.
-pub(super) fn select_node(lab: &mut Lab, line: usize, room: usize) {
-    let count = lab.view.nodes.len();
-    let room = room.saturating_sub(1);
-    let index = line
-        .checked_sub(1)
-        .map(|line| first_shown(lab.node, count, room) + line);
-    if let Some(index) = index.filter(|index| *index < count) {
-        lab.node = index;
+pub(super) fn begin_search(model: &mut Model) -> Reaction {
+    match model.lab.as_ref().map(|lab| lab.focus) {
+        None => {
+            model.catalog.typing = true;
+            NOTHING
+        }
+        Some(PanelId::Cluster | PanelId::Storage) => {
+            Err("This panel is not a list. Press 1 to search the nodes.".to_owned())
+        }
+        Some(_) => overlays::open_menu(model, MenuKind::Search),
     }
 }
 
-/// Selects the anomaly on a line of its panel.
-pub(super) fn select_anomaly(lab: &mut Lab, line: usize, room: usize) {
-    let count = lab.known.len();
-    let index = first_shown(lab.anomaly, count, room.min(count)) + line;
-    if index < count {
-        lab.anomaly = index;
+/// Long lists are searched once, by the host. The others are filtered as they are drawn.
+pub(super) fn search(lab: &mut Lab, filter: String) -> Reaction {
+    let is_long = matches!(
+        lab.focus,
+        PanelId::Operations | PanelId::Trace | PanelId::Anomalies
+    );
+    if is_long && !filter.is_empty() {
+        return Ok(vec![Effect::Search(lab.focus, filter)]);
     }
+    *lab.list_mut(lab.focus) = List {
+        filter,
+        ..List::default()
+    };
+    if lab.focus == PanelId::Nodes {
+        select_line(lab, 0);
+    }
+    NOTHING
 }

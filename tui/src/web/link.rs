@@ -2,7 +2,7 @@
 
 use seedbed_sim::Instant;
 
-const NANOS_PER_MILLI: u64 = 1_000_000;
+use crate::text;
 
 /// A run and a moment in it. Without `at` and `step`, the moment is the end of the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -67,7 +67,7 @@ impl Link {
             .into_iter()
             .chain(self.settings.iter().map(|text| ("set", text.clone())))
             .chain([("seed", self.seed.to_string())])
-            .chain(self.at.map(|at| ("at_ms", format_millis(at))))
+            .chain(self.at.map(|at| ("at_ms", text::exact_millis(at))))
             .chain(self.step.map(|step| ("step", step.to_string())))
             .chain((!self.keys.is_empty()).then(|| ("keys", self.keys.clone())))
             .map(|(name, value)| (name.to_owned(), value))
@@ -85,12 +85,4 @@ fn parse_millis(text: &str) -> Option<Instant> {
         .parse()
         .ok()
         .map(Instant::from_nanos)
-}
-
-fn format_millis(at: Instant) -> String {
-    let nanos = at.as_nanos();
-    format!("{}.{:06}", nanos / NANOS_PER_MILLI, nanos % NANOS_PER_MILLI)
-        .trim_end_matches('0')
-        .trim_end_matches('.')
-        .to_owned()
 }

@@ -16,26 +16,31 @@ mod tests;
 
 use std::time::Duration;
 
-use ratatui::Terminal;
-use ratatui::backend::TestBackend;
-use ratatui::buffer::Cell;
-use seedbed_scenarios::catalog::{self, CATALOG};
-use seedbed_scenarios::compare::{self, Setting};
-use seedbed_scenarios::session::{self, Keep, Session};
-use seedbed_sim::Seed;
+use ratatui::layout::Position;
+use seedbed_scenarios::catalog;
+use seedbed_scenarios::experiment::Variant;
 use serde::{Deserialize, Serialize};
 
-use crate::actions::{Action, Key, REGISTRY};
-use crate::draw::draw;
-use crate::host::{Flow, Host, Library};
+use crate::actions::{Action, Key, REGISTRY, TimeAction};
+use crate::host::{Flow, Headless, Host};
 use crate::layout::Size;
-use crate::model::{Entry, Model};
-use crate::panels::{self, PanelId};
-use crate::picture;
+use crate::model::{Catalog, Goal, Model, Moment, Parent};
+use crate::panels::PanelId;
 use crate::theme::Theme;
 use crate::update::Input;
+use crate::{canvas, draw, picture};
 
 pub use link::Link;
+
+/// The actions that a page does not offer. Its colours follow those of the book.
+const NEED_A_TERMINAL: [Action; 6] = [
+    Action::Quit,
+    Action::Save,
+    Action::Picture,
+    Action::Copy,
+    Action::CopyReplay,
+    Action::NextTheme,
+];
 
 /// What a page asks of an open lab.
 #[derive(Clone, Debug, Deserialize)]
@@ -47,9 +52,11 @@ pub enum Request {
     Action(usize),
     /// Click a cell: column and row, from 0.
     Click(u16, u16),
+    /// Move the mouse to a cell with its button down.
+    Drag(u16, u16),
     /// Change the size of the screen: columns and rows.
     Resize(u16, u16),
-    /// Advance a playing run by this many microseconds of real time.
+    /// Advance a playing run by this many microseconds of real time, and do a slice of background work.
     Tick(u64),
     /// Close the run and list the catalog.
     Catalog,
@@ -87,9 +94,8 @@ pub struct Control {
 
 /// One lab in a page.
 pub struct WebLab {
-    model: Model,
-    host: Host<CatalogLibrary>,
-    settings: Vec<String>,
+    /// The model and its run.
+    pub host: Host,
 }
 
 impl WebLab {
@@ -98,32 +104,24 @@ impl WebLab {
     /// # Errors
     /// If the scenario is unknown, a setting is invalid, or one of the keys leaves the lab.
     pub fn open(link: &Link, size: Size) -> Result<Self, String> {
-        let settings = link.settings.iter().map(|text| text.parse());
-        let mut host = Host::new(CatalogLibrary {
-            settings: settings.collect::<Result<_, _>>()?,
+        let entry = catalog::find(&link.scenario).map_err(|unknown| unknown.to_string())?;
+        let variant = Variant::parse(entry.name, entry.text).expect("the catalog is valid");
+        let mut host = Host::new(
+            Model::new(size, Theme::Dark, Parent::WebPage),
+            Box::new(Headless),
+        );
+        host.open(variant, link.seed, None);
+        host.set(&link.settings)?;
+        host.seek(match (link.step, link.at) {
+            (Some(step), Some(at)) => Goal::Moment(Moment { at, step }),
+            (Some(step), None) => Goal::Step(step),
+            (None, Some(at)) => Goal::Time(at),
+            (None, None) => Goal::End,
         });
-        // Listing the catalog parses every scenario, so it waits until the reader asks for it.
-        let mut model = Model::new(Vec::new(), size, Theme::Dark);
-        model.came_from_catalog = false;
-        host.open(&mut model, &link.scenario, link.seed)?;
-        if let Some(step) = link.step {
-            host.seek_step(&mut model, step);
-        }
-        // Seeking by time takes all steps of an instant, which would overshoot a step in the middle of one.
-        let now = model.lab.as_ref().map(|lab| lab.view.now);
-        if link.step.is_none() || link.at > now {
-            host.seek(&mut model, link.at);
-        }
-        for key in link.keys.chars() {
-            if host.send(&mut model, Input::Key(Key::Char(key))) == Flow::Leave {
-                return Err(format!("the key {key:?} leaves the lab"));
-            }
-        }
-        Ok(Self {
-            model,
-            host,
-            settings: link.settings.clone(),
-        })
+        host.model.notice = None;
+        host.press(&link.keys)?;
+        host.work();
+        Ok(Self { host })
     }
 
     /// Handles a request. Unknown keys and actions are ignored. The lab stays usable after [`Flow::Leave`].
@@ -131,59 +129,55 @@ impl WebLab {
         let input = match request {
             Request::Key(name) => key_named(&name).map(Input::Key),
             Request::Action(id) => REGISTRY.get(id).map(|spec| Input::Do(spec.action)),
-            Request::Click(column, row) => Some(Input::Click { column, row }),
-            Request::Resize(width, height) => Some(Input::Resize(Size { width, height })),
+            Request::Click(column, row) => Some(Input::Click(Position::new(column, row))),
+            Request::Drag(column, row) => Some(Input::Drag(Position::new(column, row))),
+            Request::Resize(width, height) => {
+                self.host.resize(Size { width, height });
+                None
+            }
             Request::Tick(micros) => Some(Input::Tick(Duration::from_micros(micros))),
             Request::Catalog => {
-                let library = CatalogLibrary::default();
-                self.model = Model::new(library.entries(), self.model.size, Theme::Dark);
-                self.host = Host::new(library);
-                self.settings.clear();
+                let mut model = Model::new(self.host.model.size, Theme::Dark, Parent::Catalog);
+                model.catalog = Catalog::load();
+                self.host = Host::new(model, Box::new(Headless));
                 None
             }
         };
-        input.map_or(Flow::GoOn, |input| self.host.send(&mut self.model, input))
+        let flow = input.map_or(Flow::GoOn, |input| self.host.send(input));
+        self.host.work();
+        flow
     }
 
     /// Draws the screen.
     pub fn screen(&self) -> Screen {
-        let Size { width, height } = self.model.size;
-        let Ok(mut terminal) = Terminal::new(TestBackend::new(width, height));
-        let Ok(_) = terminal.draw(|frame| draw(&self.model, frame));
-        let buffer = terminal.backend().buffer();
-        let rows = buffer.content.chunks(usize::from(width.max(1)));
-        let lab = self.model.lab.as_ref();
-        let title = lab.map_or("The catalog".to_owned(), |lab| {
-            format!(
-                "{}, seed {}, at {}",
-                lab.source, lab.view.seed, lab.view.now
-            )
-        });
+        let model = &self.host.model;
+        let cells = draw::screen(model);
         Screen {
-            svg: picture::svg(buffer, &title),
-            text: rows
-                .flat_map(|row| row.iter().map(Cell::symbol).chain(["\n"]))
-                .collect(),
-            digest: lab.map_or_else(String::new, |lab| format!("{:016x}", lab.digest)),
-            playing: lab.is_some_and(|lab| lab.playing),
+            svg: picture::svg(&cells, &draw::title(model)),
+            text: canvas::to_text(&cells),
+            digest: model
+                .lab
+                .as_ref()
+                .map_or_else(String::new, |lab| format!("{:016x}", lab.snapshot.digest)),
+            playing: self.host.is_active(),
             link: self.link().map_or_else(Vec::new, |link| link.parameters()),
             controls: self.controls(),
         }
     }
 
-    /// A link to this moment and the panel in focus; `None` in the catalog. It omits faults that were injected by hand.
+    /// A link to this moment and the panel in focus; `None` in the catalog. It omits changes that were made in mid-run.
     pub fn link(&self) -> Option<Link> {
-        let lab = self.model.lab.as_ref()?;
-        let mut keys = panels::CATALOG
-            .iter()
-            .find(|panel| panel.id == lab.focus && panel.id != PanelId::Nodes)
-            .map_or_else(String::new, |panel| panel.number.to_string());
+        let lab = self.host.model.lab.as_ref()?;
+        let mut keys = match lab.focus {
+            PanelId::Diagram => String::new(),
+            panel => panel.key_name(),
+        };
         if lab.zoomed {
             keys.push('z');
         }
         Some(Link {
-            scenario: lab.source.clone(),
-            settings: self.settings.clone(),
+            scenario: lab.card.name.clone(),
+            settings: lab.branches.settings(),
             seed: lab.view.seed,
             at: Some(lab.view.now),
             step: Some(lab.view.step),
@@ -191,30 +185,30 @@ impl WebLab {
         })
     }
 
-    /// Whether [`link`](Self::link) reproduces this run. Replays the link and compares digests.
+    /// Whether [`link`](Self::link) reproduces this run.
     pub fn link_is_exact(&self) -> bool {
-        let digest = |web: &Self| web.model.lab.as_ref().map(|lab| lab.digest);
-        self.link()
-            .and_then(|link| Self::open(&link, self.model.size).ok())
-            .is_some_and(|replayed| digest(&replayed) == digest(self))
+        self.host
+            .model
+            .lab
+            .as_ref()
+            .is_some_and(|lab| lab.branches.has_only_settings())
     }
 
     fn controls(&self) -> Vec<Control> {
-        let context = self.model.context();
+        let context = self.host.model.context();
         REGISTRY
             .iter()
             .enumerate()
-            .filter(|(_, spec)| spec.contexts.contains(&context) && spec.action != Action::Quit)
+            .filter(|(_, spec)| spec.contexts.contains(&context))
+            .filter(|(_, spec)| !NEED_A_TERMINAL.contains(&spec.action))
             .map(|(id, spec)| Control {
                 id,
                 title: spec.title,
-                key: spec.keys[0].to_string(),
+                key: spec.keys.first().map_or(":".to_owned(), Key::to_string),
                 button: match spec.action {
-                    Action::Up => Some("↑"),
-                    Action::Down => Some("↓"),
-                    Action::ToBegin => Some("rewind"),
-                    // The page's menu replaces the palette.
-                    Action::Palette => None,
+                    Action::Move(-1) => Some("↑"),
+                    Action::Move(1) => Some("↓"),
+                    Action::Time(TimeAction::ToStart) => Some("rewind"),
                     _ => spec.hint,
                 },
             })
@@ -239,28 +233,4 @@ fn key_named(name: &str) -> Option<Key> {
         "PageDown" => Key::PageDown,
         _ => Key::Char(name.parse().ok()?),
     })
-}
-
-/// The scenarios of the catalog, with the settings of a link applied.
-#[derive(Default)]
-struct CatalogLibrary {
-    settings: Vec<Setting>,
-}
-
-impl Library for CatalogLibrary {
-    fn entries(&self) -> Vec<Entry> {
-        CATALOG.iter().map(Entry::from).collect()
-    }
-
-    fn open(&self, source: &str, seed: u64) -> Result<Box<dyn Session>, String> {
-        let entry = catalog::find(source).map_err(|unknown| unknown.to_string())?;
-        let design = compare::changed(source, entry.text, &self.settings)
-            .map_err(|error| error.to_string())?;
-        Ok(session::open(
-            source,
-            design.scenario,
-            Seed(seed),
-            Keep::Everything,
-        ))
-    }
 }

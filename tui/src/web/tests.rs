@@ -24,7 +24,7 @@ fn press(lab: &mut WebLab, key: &str) {
 fn a_page_shows_what_the_program_draws() {
     let lab = open("scenario=ddia/5-4&seed=7&at_ms=70&keys=jc>").unwrap();
     let at = Some(Span::from_millis(70));
-    let native = crate::cli::draw_picture("ddia/5-4", 7, at, SIZE, "jc>").unwrap();
+    let native = crate::cli::explore::draw_picture("ddia/5-4", 7, at, SIZE, "jc>").unwrap();
     assert_eq!(lab.screen().svg, native);
 }
 
@@ -62,6 +62,7 @@ fn settings_apply_to_other_seeds_but_not_to_the_catalog() {
     assert_ne!(lab.screen().digest, digest("scenario=ddia/5-3&seed=2"));
     assert_eq!(lab.handle(Request::Catalog), Flow::GoOn);
     assert_eq!(lab.link(), None);
+    press(&mut lab, "ArrowDown");
     press(&mut lab, "Enter");
     press(&mut lab, "End");
     assert!(lab.link().unwrap().settings.is_empty());
@@ -87,5 +88,19 @@ fn a_bad_link_is_explained() {
     ] {
         let error = open(query).err().expect(query);
         assert!(error.contains(expected), "{query}: {error}");
+    }
+}
+
+#[test]
+fn a_light_page_replaces_each_colour_with_that_of_the_light_theme() {
+    let css = include_str!("../../../book/lab/lab.css");
+    let hex = |colour| {
+        let [red, green, blue] = picture::rgb(colour).unwrap();
+        format!("#{red:02x}{green:02x}{blue:02x}")
+    };
+    let [dark, light] = [Theme::Dark, Theme::Light].map(crate::tests::colours);
+    for (dark, light) in dark.into_iter().zip(light) {
+        let rule = format!("[fill=\"{}\"] {{ fill: {}; }}", hex(dark), hex(light));
+        assert!(css.contains(&rule), "lab.css lacks {rule}");
     }
 }

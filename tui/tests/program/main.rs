@@ -8,6 +8,7 @@ mod compare;
 mod contrast;
 mod course;
 mod families;
+mod lab;
 mod pictures;
 mod predict;
 mod store;

@@ -36,7 +36,7 @@ pub(crate) fn change_table(scenario: &Scenario, change: &TimedChange) -> Table {
             }
             match action {
                 MessageAction::Hold(by) => {
-                    fields.extend([("fate", quoted("hold")), ("by", duration(*by))])
+                    fields.extend([("fate", quoted("hold")), ("by", duration(*by))]);
                 }
                 MessageAction::Drop => fields.push(("fate", quoted("lose"))),
                 MessageAction::DeliverNow => fields.push(("fate", quoted("deliver"))),

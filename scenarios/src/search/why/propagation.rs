@@ -241,7 +241,7 @@ impl Narrative<'_> {
         self.because(
             Some(applied),
             format!(
-                "{name} had received {} at {}, but applied it only {} after it had {}.",
+                "{name} had received {} at {}, but did not apply it until {} after it had {}.",
                 the_update(spread.update),
                 time(received.at),
                 elapsed(deadline.event.at, applied.at),
@@ -378,7 +378,7 @@ impl Narrative<'_> {
             let send = self.run.event(delivery.cause);
             let (sender, receiver) = (self.name(send.node), self.name(delivery.node));
             self.because(Some(send), format!(
-                "The message that brought {what} to {receiver} left {sender} only {} after {name} had {}.",
+                "The message that brought {what} to {receiver} did not leave {sender} until {} after {name} had {}.",
                 elapsed(needed.at, send.at), deadline.action
             ));
             self.step(

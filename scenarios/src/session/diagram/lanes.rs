@@ -37,7 +37,8 @@ pub(super) fn choose(
     let servers = scenario.replicas.len() + scenario.services.len();
     let client_lanes = capacity.saturating_sub(servers).max(capacity.div_ceil(3));
 
-    let mut ranked = filter.nodes.clone().unwrap_or_default();
+    let mut ranked = Vec::from_iter(query.node.map(|it| source.lane(it)));
+    ranked.extend(filter.nodes.iter().flatten());
     ranked.extend(story.nodes.iter().map(|it| source.lane(*it)));
     // The latest match first, each with the nodes that it reached.
     for origin in filter
@@ -70,7 +71,7 @@ pub(super) fn choose(
     ranked.extend(scenario.node_ids());
     ranked.retain(|node| std::mem::take(&mut eligible[node.index()]));
 
-    let shown = &ranked[query.first_lane.min(count - capacity)..][..capacity];
+    let shown = &ranked[..capacity];
     let from_top = scenario
         .node_ids()
         .skip(servers)

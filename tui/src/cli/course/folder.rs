@@ -8,6 +8,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, ensure};
 use seedbed_scenarios::course::{Answer, EXERCISES, Exercise};
 use seedbed_scenarios::encoding;
+use seedbed_scenarios::report::shell_word;
 
 pub(super) const DEFAULT_NAME: &str = "seedbed-course";
 const PROGRESS_FILE: &str = "seedbed-progress.json";
@@ -122,14 +123,7 @@ impl Folder {
             return command;
         }
         let root = self.root().display().to_string();
-        if root
-            .chars()
-            .all(|c| c.is_alphanumeric() || "/._-".contains(c))
-        {
-            format!("{command} --dir={root}")
-        } else {
-            format!("{command} --dir='{}'", root.replace('\'', "'\\''"))
-        }
+        format!("{command} --dir={}", shell_word(&root))
     }
 }
 

@@ -27,8 +27,9 @@ use seedbed_sim::Span;
 
 use self::folder::Folder;
 use self::limits::Limits;
-use super::arguments::{Format, ReportLayout, parse_span};
+use super::arguments::{Format, ReportLayout};
 use super::exit::Exit;
+use crate::text::parse_span;
 
 pub(super) const EXAMPLES: &str = "Examples:
   seedbed course list

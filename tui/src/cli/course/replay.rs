@@ -7,19 +7,15 @@ use anyhow::ensure;
 use clap::Args;
 use seedbed_scenarios::course::{Exercise, Simulation, Variant, lookup};
 use seedbed_scenarios::file::ScenarioErrors;
-use seedbed_scenarios::session::{Keep, Session};
+use seedbed_scenarios::session::Keep;
 use seedbed_scenarios::sweep::replay_command;
-use seedbed_sim::{Instant, Span};
+use seedbed_sim::Span;
 
 use super::folder::Folder;
 use crate::cli::arguments::{ReportLayout, Seed};
-use crate::cli::colours_are_wanted;
 use crate::cli::exit::Exit;
+use crate::cli::explore;
 use crate::cli::output::{self, print};
-use crate::host::{Host, Library};
-use crate::layout::SMALLEST;
-use crate::model::{Entry, Model};
-use crate::theme::Theme;
 
 #[derive(Args, Debug)]
 pub(super) struct Run {
@@ -84,29 +80,11 @@ pub(super) fn report(folder: &Folder, run: &Run, layout: ReportLayout) -> anyhow
 
 pub(super) fn lab(folder: &Folder, run: &Run, at: Option<Span>) -> anyhow::Result<()> {
     let simulation = simulation(folder, run)?;
-    let name = simulation.name().to_owned();
     ensure!(
         io::stdin().is_terminal() && io::stdout().is_terminal(),
         "the lab needs a terminal; `seedbed course replay` works without one"
     );
-    let mut model = Model::new(
-        Vec::new(),
-        SMALLEST,
-        if colours_are_wanted() {
-            Theme::Dark
-        } else {
-            Theme::Mono
-        },
-    );
-    model.came_from_catalog = false;
-    let mut host = Host::new(simulation);
-    host.open(&mut model, &name, run.seed.seed)
-        .map_err(anyhow::Error::msg)?;
-    if let Some(at) = at {
-        host.seek(&mut model, Some(Instant::ZERO + at));
-    }
-    crate::run::run(model, host)?;
-    Ok(())
+    explore::explore_exercise(run.exercise, simulation, run.seed.seed, at)
 }
 
 fn simulation(folder: &Folder, run: &Run) -> anyhow::Result<Simulation> {
@@ -118,15 +96,4 @@ fn simulation(folder: &Folder, run: &Run) -> anyhow::Result<Simulation> {
             Ok(mistakes) => anyhow::Error::new(*mistakes),
             Err(other) => anyhow::anyhow!(other),
         })
-}
-
-/// The bug stays planted when the learner changes the seed in the lab.
-impl Library for Simulation {
-    fn entries(&self) -> Vec<Entry> {
-        Vec::new()
-    }
-
-    fn open(&self, _source: &str, seed: u64) -> Result<Box<dyn Session>, String> {
-        Ok(Self::open(self, seed, Keep::Everything))
-    }
 }

@@ -144,7 +144,14 @@ pub(super) fn draw(
     key: &Key,
     selected: NodeId,
 ) {
-    let distinct = distinct_links(view, cluster, layout);
+    let bundles = bundles(view, cluster, layout);
+    let distinct: Vec<&LinkView> = bundles.iter().map(|it| it.shortest).collect();
+    let count = |link: &LinkView| {
+        bundles
+            .iter()
+            .find(|it| it.shortest == link)
+            .map_or(1, |it| it.count)
+    };
     let is_selected = |link: &LinkView| link.from == selected || link.to == selected;
     let are_few = |is_counted: &dyn Fn(&LinkView) -> bool| {
         distinct.iter().filter(|it| is_counted(it)).count() <= FEW_LINKS
@@ -192,25 +199,27 @@ pub(super) fn draw(
     }
     let few_replicating = are_few(&|it| it.flow != Flow::None);
     for (link, route) in links.iter().filter(|it| it.0.is_faulty) {
-        label(canvas, link, *route);
+        label(canvas, link, count(link), *route);
     }
     for (link, route) in links.iter().filter(|it| !it.0.is_faulty) {
         if link.loss_per_million > 0
             || (link.flow != Flow::None && few_replicating)
             || (is_selected(link) && few_selected)
         {
-            label(canvas, link, *route);
+            label(canvas, link, count(link), *route);
         }
     }
     draw_messages(canvas, view, cluster, layout, key, &links);
 }
 
-/// The links without their look-alikes: of equal links between two cards, or of equal undirected links between two sites, the shortest.
-fn distinct_links<'a>(
-    view: &View,
-    cluster: &'a ClusterView,
-    layout: &Layout<'_>,
-) -> Vec<&'a LinkView> {
+/// Links that look alike and are drawn as one.
+struct Bundle<'a> {
+    shortest: &'a LinkView,
+    count: usize,
+}
+
+/// Bundles equal links between two cards, and equal undirected links between two sites.
+fn bundles<'a>(view: &View, cluster: &'a ClusterView, layout: &Layout<'_>) -> Vec<Bundle<'a>> {
     let region = |node| layout.card(node).map(|it| it.region);
     let site = |node: NodeId| {
         layout
@@ -218,7 +227,7 @@ fn distinct_links<'a>(
             .iter()
             .position(|it| it.0 == view.nodes[node.index()].site)
     };
-    let mut distinct: Vec<(_, usize, &LinkView)> = Vec::new();
+    let mut distinct: Vec<(_, _, Bundle<'_>)> = Vec::new();
     for link in &cluster.links {
         let (Some(from), Some(to)) = (region(link.from), region(link.to)) else {
             continue;
@@ -242,11 +251,23 @@ fn distinct_links<'a>(
             link.is_cut,
             link.is_faulty,
         );
-        let length = from.centre().steps_to(to.centre());
+        // A link between replicas represents its bundle better than a client's does.
+        let length = (link.flow == Flow::None, from.centre().steps_to(to.centre()));
         match distinct.iter_mut().find(|it| it.0 == look) {
-            Some(known) if length < known.1 => *known = (look, length, link),
-            Some(_) => {}
-            None => distinct.push((look, length, link)),
+            Some((_, least, bundle)) => {
+                bundle.count += 1;
+                if length < *least {
+                    (*least, bundle.shortest) = (length, link);
+                }
+            }
+            None => distinct.push((
+                look,
+                length,
+                Bundle {
+                    shortest: link,
+                    count: 1,
+                },
+            )),
         }
     }
     distinct.into_iter().map(|it| it.2).collect()
@@ -263,11 +284,12 @@ fn tint(link: &LinkView) -> Tint {
 }
 
 /// Marks a cut on its link. Delay and loss go beside the link, out of the way of messages.
-fn label(canvas: &mut Canvas<'_>, link: &LinkView, route: Route) {
+fn label(canvas: &mut Canvas<'_>, link: &LinkView, count: usize, route: Route) {
     let arrow = |from, to| pointing(route.at(from), route.at(to), ["→", "←", "↓", "↑"]);
     let delay = text::short(link.delay);
     let loss = format!("{}%", f64::from(link.loss_per_million) / 10_000.0);
     let labels = match (link.is_cut, link.is_cut_back) {
+        (true, true) if count > 1 => vec![format!("✗ {count} links cut"), format!("✗ {count} cut")],
         (true, true) => vec!["✗ cut".to_owned()],
         (true, false) => vec![format!("✗ cut {}", arrow(0.0, 1.0))],
         (false, true) => vec![format!("✗ cut {}", arrow(1.0, 0.0))],

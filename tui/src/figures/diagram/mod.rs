@@ -153,7 +153,7 @@ impl<'a> Plot<'a> {
         Self {
             diagram,
             lanes: spread(&nodes, axis_row),
-            left: names.min(NAME_COLUMNS_MAX).min(canvas.width / 6) + 3,
+            left: names.min(NAME_COLUMNS_MAX).min((canvas.width + 2) / 6) + 3,
             right: canvas.width - 1,
             axis_row,
         }

@@ -8,13 +8,14 @@
 //!   legend, facts                at the bottom; those that matter least go first where there is little room
 //! ```
 
-use ratatui::Frame;
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::{EventView, FactView, InsideView, Ratio, ShapeView, StorageView};
+use seedbed_sim::NodeId;
 
 use super::boxes::{self, Label};
-use super::put;
+use super::{Panel, PanelId};
+use crate::canvas::Canvas;
 use crate::model::{Lab, Model};
 use crate::text;
 use crate::theme::Tint;
@@ -24,20 +25,59 @@ mod tree;
 /// The width of labels before facts.
 const LABEL: usize = 11;
 
-pub(super) fn aside(lab: &Lab) -> String {
+/// From this width on, two nodes stand side by side.
+pub const TWO_STORES: u16 = 98;
+
+pub(super) const PANEL: Panel = Panel {
+    id: PanelId::Storage,
+    title: "Storage",
+    about: "The selected replica's storage engine, and on a wide screen another beside it. Zoom to see more.",
+    legend: || {
+        vec![
+            (
+                "amplification",
+                "disk bytes written, read and kept per byte of user data",
+            ),
+            ("doing", "the flush, merge or checkpoint that is under way"),
+            ("▲", "in a tree, the path of the last operation"),
+            ("*", "a page with unwritten changes"),
+            ("?", "a page that is not in memory"),
+            ("legend", "this line explains the engine's own boxes"),
+        ]
+    },
+    aside,
+    line_count: |_, lab, _| replica_count(lab),
+    draw,
+};
+
+/// The replicas whose storage is shown: the selected one, or the first if a client is selected, and one beside it.
+pub fn stores(lab: &Lab, width: u16) -> [Option<NodeId>; 2] {
+    let count = replica_count(lab);
+    let first = if lab.node < count { lab.node } else { 0 };
+    let second =
+        (count > 1 && width >= TWO_STORES).then(|| (first + 1 + lab.beside % (count - 1)) % count);
+    [Some(first), second].map(|index| Some(lab.view.nodes[index?].id))
+}
+
+/// Replicas come first among the nodes.
+fn replica_count(lab: &Lab) -> usize {
+    lab.view.nodes.partition_point(|node| node.is_replica)
+}
+
+fn aside(lab: &Lab) -> String {
     match lab.view.storage.len() {
         2 => "tab selects the node, b the one beside it".to_owned(),
         _ => "tab selects the node".to_owned(),
     }
 }
 
-pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) {
+fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     match &lab.view.storage[..] {
         [] => {
             let line = Line::styled("no replica is here", model.theme.style(Tint::Dim));
-            put(frame, area, 0, &line);
+            canvas.put(area, 0, &line);
         }
-        [one] => draw_store(model, one, area, frame),
+        [one] => draw_store(model, one, area, canvas),
         [left, right, ..] => {
             let [first, middle, second] = Layout::horizontal([
                 Constraint::Fill(1),
@@ -45,11 +85,11 @@ pub(super) fn draw(model: &Model, lab: &Lab, area: Rect, frame: &mut Frame<'_>) 
                 Constraint::Fill(1),
             ])
             .areas(area);
-            draw_store(model, left, first, frame);
-            draw_store(model, right, second, frame);
+            draw_store(model, left, first, canvas);
+            draw_store(model, right, second, canvas);
             for row in 0..middle.height {
                 let line = Line::styled(" │ ", model.theme.style(Tint::Dim));
-                put(frame, middle, row, &line);
+                canvas.put(middle, row, &line);
             }
         }
     }
@@ -74,14 +114,14 @@ const UNIT: &str = "disk bytes per byte of user data";
 /// What a structure shows beyond its first lines comes before facts of this rank, and after those of a lower one.
 const SHAPE_RANK: u8 = 2;
 
-fn draw_store(model: &Model, store: &StorageView, area: Rect, frame: &mut Frame<'_>) {
+fn draw_store(model: &Model, store: &StorageView, area: Rect, canvas: &mut Canvas<'_>) {
     let width = usize::from(area.width);
-    put(frame, area, 0, &heading(model, store, width));
+    canvas.put(area, 0, &heading(model, store, width));
     let Some(inside) = &store.inside else {
         let down =
             "This node is down. Its memory is lost; its disk contents appear when it restarts.";
         for (row, line) in text::wrap(down, width).into_iter().enumerate() {
-            put(frame, area, row as u16 + 1, &Line::from(line));
+            canvas.put(area, row as u16 + 1, &Line::from(line));
         }
         return;
     };
@@ -93,7 +133,7 @@ fn draw_store(model: &Model, store: &StorageView, area: Rect, frame: &mut Frame<
             .flat_map(|fact| doing_lines(model, fact, width)),
     );
     for (row, line) in top.iter().enumerate() {
-        put(frame, area, row as u16 + 1, line);
+        canvas.put(area, row as u16 + 1, line);
     }
     let above = (top.len() as u16 + 1).min(area.height);
     let rest = Rect {
@@ -101,7 +141,7 @@ fn draw_store(model: &Model, store: &StorageView, area: Rect, frame: &mut Frame<
         height: area.height - above,
         ..area
     };
-    draw_rest(model, store, inside, rest, frame);
+    draw_rest(model, store, inside, rest, canvas);
 }
 
 /// The work that is under way: always as many lines, so that what is below stays where it is.
@@ -139,7 +179,7 @@ fn draw_rest(
     store: &StorageView,
     inside: &InsideView,
     area: Rect,
-    frame: &mut Frame<'_>,
+    canvas: &mut Canvas<'_>,
 ) {
     let width = usize::from(area.width);
     let (wanted, least) = match &inside.shape {
@@ -174,27 +214,32 @@ fn draw_rest(
     };
     match &inside.shape {
         ShapeView::Plain => {}
-        ShapeView::Bars(bars) => boxes::draw(model, bars, above, frame),
-        ShapeView::Tree(tree) => tree::draw(model, tree, above, frame),
+        ShapeView::Bars(bars) => boxes::draw(model, bars, above, canvas),
+        ShapeView::Tree(tree) => tree::draw(model, tree, above, canvas),
     }
     let mut stay = kept.iter();
     groups.retain(|_| *stay.next().unwrap_or(&false));
     let lines: Vec<Line<'static>> = groups.into_iter().flat_map(|group| group.lines).collect();
     let first = room - lines.len();
     for (row, line) in lines.iter().enumerate() {
-        put(frame, area, (first + row) as u16, line);
+        canvas.put(area, (first + row) as u16, line);
     }
 }
 
 fn heading(model: &Model, store: &StorageView, width: usize) -> Line<'static> {
     let engine = format!(" {} ", store.engine);
     let room = width.saturating_sub(text::width(&store.name) + text::width(&engine) + 1);
+    // What precedes the colon is a description by itself.
+    let about = match store.about.split_once(':') {
+        Some((kind, _)) if text::width(&store.about) >= room => kind,
+        _ => &store.about,
+    };
     Line::from(vec![
         Span::styled(store.name.clone(), model.theme.style(Tint::Strong)),
         Span::raw(" "),
         Span::styled(engine, model.theme.style(Tint::Selected)),
         Span::styled(
-            text::fit(&format!(" {}", store.about), room),
+            text::fit(&format!(" {about}"), room),
             model.theme.style(Tint::Dim),
         ),
     ])

@@ -1,13 +1,13 @@
 //! A tree of pages: each page a block, as high as it is full, with the way of the last operation.
 
-use ratatui::Frame;
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::{PageView, TreeLevelView, TreeView};
 
 use super::{LABEL, labelled};
+use crate::canvas::Canvas;
 use crate::model::Model;
-use crate::panels::{bars, put};
+use crate::panels::bars;
 use crate::text;
 use crate::theme::Tint;
 
@@ -28,7 +28,7 @@ pub(super) fn legend(model: &Model, width: usize) -> Vec<Line<'static>> {
     labelled(model, "legend", words, Tint::Dim, width)
 }
 
-pub(super) fn draw(model: &Model, tree: &TreeView, area: Rect, frame: &mut Frame<'_>) {
+pub(super) fn draw(model: &Model, tree: &TreeView, area: Rect, canvas: &mut Canvas<'_>) {
     let width = usize::from(area.width);
     let room = usize::from(area.height);
     let levels = tree.levels.len();
@@ -50,7 +50,7 @@ pub(super) fn draw(model: &Model, tree: &TreeView, area: Rect, frame: &mut Frame
     }
     lines.push(fills(model, tree, width));
     for (row, line) in lines.iter().enumerate() {
-        put(frame, area, row as u16, line);
+        canvas.put(area, row as u16, line);
     }
 }
 

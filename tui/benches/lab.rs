@@ -1,0 +1,151 @@
+//! How quickly the lab answers at 200×60, late in a run of 100 nodes and a million events.
+//!
+//! A measurement runs from an input to the bytes that a terminal would get. It uses the program's own host and threads.
+
+use std::io::{self, Sink, Write};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use ratatui::backend::CrosstermBackend;
+use ratatui::{Terminal, TerminalOptions, Viewport};
+use seedbed::cli::explore::Desktop;
+use seedbed::draw::draw;
+use seedbed::host::Host;
+use seedbed::layout::Size;
+use seedbed::model::{Catalog, Goal, Model, Parent, Work};
+use seedbed::panels;
+use seedbed::theme::Theme;
+use seedbed::update::Input;
+use seedbed_scenarios::experiment::Variant;
+
+const SIZE: Size = Size {
+    width: 200,
+    height: 60,
+};
+const FRAME: Input = Input::Tick(Duration::from_millis(33));
+
+struct Bench {
+    host: Host,
+    terminal: Terminal<CrosstermBackend<Sink>>,
+}
+
+impl Bench {
+    fn new() -> Self {
+        let options = TerminalOptions {
+            viewport: Viewport::Fixed(SIZE.area()),
+        };
+        Self {
+            host: Host::new(
+                Model::new(SIZE, Theme::Dark, Parent::Shell),
+                Box::new(Desktop),
+            ),
+            terminal: Terminal::with_options(CrosstermBackend::new(io::sink()), options)
+                .expect("a sink never fails"),
+        }
+    }
+
+    fn with_large_run() -> Self {
+        let mut bench = Self::new();
+        let variant =
+            Variant::parse("large", include_str!("large.toml")).expect("the scenario is valid");
+        bench.host.open(variant, 1, None);
+        bench.frame();
+        bench
+    }
+
+    /// Waits for the answer to the last input, and draws it.
+    fn frame(&mut self) {
+        while self.host.is_busy() || self.host.model.progress_of(Work::Playback).is_some() {
+            thread::park_timeout(Duration::from_millis(33));
+            let _ = self.host.poll();
+        }
+        let drawn = self
+            .terminal
+            .draw(|frame| _ = draw(&self.host.model, frame.buffer_mut()));
+        drawn.expect("a sink never fails");
+    }
+
+    fn send(&mut self, input: Input) {
+        let _ = self.host.send(input);
+        self.frame();
+    }
+
+    fn press(&mut self, keys: &str) {
+        keys.chars()
+            .for_each(|key| self.send(Input::Key(key.into())));
+    }
+
+    /// Measures each key by itself, going round `keys`.
+    fn measure_keys(&mut self, name: &str, rounds: usize, keys: &str) -> io::Result<()> {
+        let mut keys = keys.chars().cycle();
+        measure(name, rounds, || {
+            self.send(Input::Key(keys.next().expect("a key").into()));
+        })
+    }
+}
+
+fn measure(name: &str, rounds: usize, mut work: impl FnMut()) -> io::Result<()> {
+    let mut millis: Vec<f64> = (0..rounds)
+        .map(|_| {
+            let start = Instant::now();
+            work();
+            start.elapsed().as_secs_f64() * 1e3
+        })
+        .collect();
+    millis.sort_by(f64::total_cmp);
+    let [median, p95, max] = [rounds / 2, rounds * 95 / 100, rounds - 1].map(|rank| millis[rank]);
+    writeln!(
+        io::stdout(),
+        "{name:36} median {median:8.2} ms   p95 {p95:8.2} ms   max {max:8.2} ms"
+    )
+}
+
+fn main() -> io::Result<()> {
+    measure("first frame of the catalog", 20, || {
+        let mut bench = Bench::new();
+        bench.host.model.catalog = Catalog::load();
+        bench.frame();
+    })?;
+    measure("first frame of the large run", 20, || {
+        drop(Bench::with_large_run());
+    })?;
+    let mut bench = Bench::with_large_run();
+    bench.measure_keys("run to the end and check", 1, "G")?;
+    let lab = bench.host.model.lab.as_ref().expect("a run is open");
+    let (nodes, events, anomalies) = (lab.view.nodes.len(), lab.view.events, lab.incidents().len());
+    writeln!(
+        io::stdout(),
+        "{nodes} nodes, {events} events, {anomalies} anomalies"
+    )?;
+    let late = Goal::Step(lab.view.step * 9 / 10);
+
+    bench.host.seek(late);
+    bench.press(" ");
+    measure("frame while playing 1 s per second", 60, || {
+        bench.send(FRAME);
+    })?;
+    bench.measure_keys("list the settings", 1, ":")?;
+    bench.host.seek(late);
+    bench.press("speed⏎20ms⏎");
+    measure("frame while playing 20 ms per second", 200, || {
+        bench.send(FRAME);
+    })?;
+    bench.press("5z");
+    for panel in panels::CATALOG {
+        bench.send(Input::Do(panel.id.action()));
+        measure(&format!("  {} zoomed", panel.title), 40, || {
+            bench.send(FRAME);
+        })?;
+    }
+    bench.press("z0 ");
+    bench.measure_keys("step forward", 200, "→")?;
+    bench.measure_keys("step back", 200, "←")?;
+    bench.measure_keys("select a node", 200, "\t")?;
+    bench.measure_keys("open and close the help", 40, "?⎋")?;
+    bench.measure_keys("type in the palette", 90, ":routing⎋")?;
+    bench.measure_keys("previous anomaly", 40, "N")?;
+    bench.measure_keys("next anomaly", 40, "n")?;
+    bench.measure_keys("back by 10 ms", 40, "<")?;
+    measure("search the whole trace", 1, || bench.press("6/append⏎"))?;
+    bench.measure_keys("crash a node (replays the run)", 1, "c")
+}

@@ -1,0 +1,248 @@
+//! What a user can do: each action with its keys, its words, and where it applies.
+//!
+//! The key map, the `?` help, the hints in the footer and the `:` palette are all read from [`REGISTRY`], so they cannot
+//! disagree. A new action needs a variant of [`Action`], a line in the registry, and an arm in `update`.
+
+mod key;
+mod registry;
+
+pub use key::Key;
+pub use registry::REGISTRY;
+
+use crate::panels::PanelId;
+
+/// Where keys go.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+pub enum Context {
+    /// A run.
+    Lab,
+    /// The list of scenarios.
+    Catalog,
+    /// The catalog's search field.
+    Filter,
+    /// The palette or another menu.
+    Menu,
+    /// The help, a card, an explanation or an event.
+    Page,
+    /// The page of branches.
+    Branches,
+    /// The page of a sweep.
+    Sweep,
+}
+
+impl Context {
+    /// All of them.
+    pub const ALL: [Self; 7] = [
+        Self::Lab,
+        Self::Catalog,
+        Self::Filter,
+        Self::Menu,
+        Self::Page,
+        Self::Branches,
+        Self::Sweep,
+    ];
+
+    /// Its heading in the help.
+    pub const fn title(self) -> &'static str {
+        match self {
+            Self::Lab => "In the lab",
+            Self::Catalog => "In the catalog",
+            Self::Filter => "While searching the catalog",
+            Self::Menu => "In the palette and other menus",
+            Self::Page => "On a page: help, card, why, event",
+            Self::Branches => "On the page of branches",
+            Self::Sweep => "On the page of a sweep",
+        }
+    }
+
+    /// Whether characters are typed text here.
+    pub const fn takes_text(self) -> bool {
+        matches!(self, Self::Filter | Self::Menu)
+    }
+}
+
+/// Something a user can do.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[allow(missing_docs, reason = "the registry says what each does")]
+pub enum Action {
+    Time(TimeAction),
+    Fault(FaultAction),
+    Panel(PanelAction),
+    Why,
+    Event,
+    Card,
+    Suggestion(u8),
+    Setting,
+    Message,
+    Operation,
+    Undo,
+    Redo,
+    Branches,
+    Baseline,
+    Rename,
+    Save,
+    Sweep,
+    MoreSeeds,
+    StopSweep,
+    Follow(u8),
+    Move(i32),
+    Vary(i8),
+    Search,
+    Confirm,
+    Erase,
+    EraseAll,
+    Copy,
+    CopyReplay,
+    Picture,
+    NextTheme,
+    Tour,
+    Palette,
+    Help,
+    Back,
+    Leave,
+    Quit,
+}
+
+/// A way to another moment or seed.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[allow(missing_docs, reason = "the registry says what each does")]
+pub enum TimeAction {
+    PlayPause,
+    StepForward,
+    StepBack,
+    MillisForward(u8),
+    MillisBack(u8),
+    Faster,
+    Slower,
+    Speed,
+    NextAnomaly,
+    PreviousAnomaly,
+    ToStart,
+    ToEnd,
+    GoTo,
+    Bookmark,
+    NextBookmark,
+    NextSeed,
+    PreviousSeed,
+}
+
+/// A way to break or mend the selected node or its links.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[allow(missing_docs, reason = "the registry says what each does")]
+pub enum FaultAction {
+    Crash,
+    Restart,
+    Pause,
+    CutLink,
+    AddDelay,
+    ClearDelay,
+    Choose,
+    HealAll,
+}
+
+/// A change to what the panels show.
+#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
+#[allow(missing_docs, reason = "the registry says what each does")]
+pub enum PanelAction {
+    Focus(PanelId),
+    NextNode,
+    PreviousNode,
+    Beside,
+    Zoom,
+    LagUnit,
+    ZoomIn,
+    ZoomOut,
+    Fit,
+    Height(i8),
+    Width(i8),
+    Choose,
+    Reset,
+}
+
+/// One line of the registry.
+#[derive(Clone, Copy, Debug)]
+pub struct Spec {
+    /// What it does.
+    pub action: Action,
+    /// Its name in the palette.
+    pub title: &'static str,
+    /// What it does, for the help.
+    pub description: &'static str,
+    /// The keys that do it. An action without a key is in the palette only.
+    pub keys: &'static [Key],
+    /// Where it applies.
+    pub contexts: &'static [Context],
+    /// Its word in the footer, if it has one.
+    pub hint: Option<&'static str>,
+}
+
+impl Spec {
+    /// Its keys as the help prints them.
+    pub fn key_names(&self) -> String {
+        let names: Vec<String> = self.keys.iter().map(Key::to_string).collect();
+        names.join(" ")
+    }
+}
+
+impl Action {
+    /// The name of its first key; empty if it has none.
+    pub fn key_name(self) -> String {
+        REGISTRY
+            .iter()
+            .find(|spec| spec.action == self)
+            .and_then(|spec| spec.keys.first())
+            .map_or_else(String::new, Key::to_string)
+    }
+}
+
+/// The action that a key stands for in a context.
+pub fn lookup(context: Context, key: Key) -> Option<Action> {
+    in_context(context)
+        .find(|spec| spec.keys.contains(&key))
+        .map(|spec| spec.action)
+}
+
+/// The lines of the registry that apply in a context.
+pub fn in_context(context: Context) -> impl Iterator<Item = &'static Spec> {
+    REGISTRY
+        .iter()
+        .filter(move |spec| spec.contexts.contains(&context))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use std::collections::BTreeMap;
+
+    #[test]
+    fn a_key_does_one_thing_in_each_context() {
+        for context in Context::ALL {
+            let mut taken: BTreeMap<Key, &str> = BTreeMap::new();
+            for spec in in_context(context) {
+                for key in spec.keys {
+                    if let Some(other) = taken.insert(*key, spec.title) {
+                        panic!("{key} is both {other} and {} in {context:?}", spec.title);
+                    }
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn text_keys_reach_the_text_where_text_is_taken() {
+        for context in Context::ALL.into_iter().filter(|c| c.takes_text()) {
+            for spec in in_context(context) {
+                let plain = spec.keys.iter().find(|key| matches!(key, Key::Char(_)));
+                assert_eq!(plain, None, "{} would eat what is typed", spec.title);
+            }
+        }
+    }
+
+    #[test]
+    fn every_context_can_be_left() {
+        for context in Context::ALL {
+            assert_eq!(lookup(context, Key::Ctrl('c')), Some(Action::Quit));
+            assert_eq!(lookup(context, Key::Esc), Some(Action::Back));
+        }
+    }
+}

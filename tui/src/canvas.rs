@@ -1,0 +1,182 @@
+//! What the screen is drawn on. Drawing also records what each area does when it is clicked, so the mouse and the picture
+//! cannot disagree.
+
+use std::ops::Range;
+
+use ratatui::buffer::{Buffer, Cell};
+use ratatui::layout::{Position, Rect};
+use ratatui::text::{Line, Span};
+use ratatui::widgets::{Block, BorderType, Clear, Widget};
+use seedbed_sim::{EventId, Instant};
+
+use crate::actions::Action;
+use crate::layout;
+use crate::model::Command;
+use crate::panels::PanelId;
+use crate::text;
+use crate::theme::{Theme, Tint};
+
+/// A screen that is being drawn.
+pub struct Canvas<'a> {
+    /// Its cells.
+    pub buffer: &'a mut Buffer,
+    /// Its colours.
+    pub theme: Theme,
+    /// What can be clicked. Later areas lie on top.
+    pub targets: Vec<(Rect, Target)>,
+}
+
+/// What an area does under the mouse.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Target {
+    /// Runs a command.
+    Command(Command),
+    /// Selects this line of the list under the pointer, or opens it if it is selected.
+    Line(usize),
+    /// Selects the node with this index.
+    Node(usize),
+    /// Selects an event, or lists its causes and effects if it is selected.
+    Event(EventId),
+    /// Goes to the time under the pointer. The area spans this period, and can be dragged.
+    Period(Instant, Instant),
+    /// The top edge of this panel's row, which can be dragged.
+    TopEdge(PanelId),
+    /// The right edge of this panel, which can be dragged.
+    RightEdge(PanelId),
+    /// Hides what lies below.
+    Nothing,
+}
+
+impl From<Action> for Target {
+    fn from(action: Action) -> Self {
+        Self::Command(Command::Do(action))
+    }
+}
+
+impl Canvas<'_> {
+    /// Writes a line into a row of an area, if there is such a row. A line that is too long ends in `…`. Control characters
+    /// are written out, because keys and values may hold anything.
+    pub fn put(&mut self, area: Rect, row: u16, line: &Line<'_>) {
+        if row >= area.height || area.is_empty() {
+            return;
+        }
+        let line = text::written_out(line);
+        let y = area.y + row;
+        if line.width() <= usize::from(area.width) {
+            self.buffer.set_line(area.x, y, &line, area.width);
+        } else {
+            let (x, _) = self.buffer.set_line(area.x, y, &line, area.width - 1);
+            self.buffer[(x, y)].set_char('…');
+        }
+    }
+
+    /// Writes text of one tint, as [`put`](Self::put) does.
+    pub fn text(&mut self, area: Rect, row: u16, text: &str, tint: Tint) {
+        self.put(area, row, &Line::styled(text, self.theme.style(tint)));
+    }
+
+    /// Writes wrapped text from the top of an area.
+    pub fn paragraph(&mut self, area: Rect, paragraph: &str, tint: Tint) {
+        let mut lines = text::wrap(paragraph, usize::from(area.width));
+        if lines.len() > usize::from(area.height) && area.height > 0 {
+            let rest = lines.split_off(usize::from(area.height) - 1).join(" ");
+            lines.push(rest);
+        }
+        for (row, line) in (0..area.height).zip(&lines) {
+            self.text(area, row, line, tint);
+        }
+    }
+
+    /// Sets one cell, which must be on the screen.
+    pub fn glyph(&mut self, x: u16, y: u16, glyph: &str, tint: Tint) {
+        self.buffer[(x, y)]
+            .set_symbol(glyph)
+            .set_style(self.theme.style(tint));
+    }
+
+    /// Writes a clickable label at the left of `rest`, which then begins after it.
+    pub fn button(&mut self, rest: &mut Rect, pieces: &[(&str, Tint)], target: impl Into<Target>) {
+        let line: Line<'_> = pieces
+            .iter()
+            .map(|(text, tint)| Span::styled(*text, self.theme.style(*tint)))
+            .collect();
+        let width = text::written_out(&line)
+            .width()
+            .min(usize::from(rest.width)) as u16;
+        let area = Rect { width, ..*rest };
+        self.put(area, 0, &line);
+        self.on_row(area, 0, target.into());
+        let taken = (width + 2).min(rest.width);
+        rest.x += taken;
+        rest.width -= taken;
+    }
+
+    /// Makes a row of an area clickable.
+    pub fn on_row(&mut self, area: Rect, row: u16, target: Target) {
+        self.targets.push((layout::row(area, row), target));
+    }
+
+    /// Draws a frame, with heavy lines if it has the focus, and returns the area inside.
+    pub fn frame(&mut self, area: Rect, title: &str, has_focus: bool) -> Rect {
+        let (lines, border, heading) = if has_focus {
+            (BorderType::Thick, Tint::Accent, Tint::Accent)
+        } else {
+            (BorderType::Plain, Tint::Dim, Tint::Strong)
+        };
+        Block::bordered()
+            .border_type(lines)
+            .border_style(self.theme.style(border))
+            .render(area, self.buffer);
+        self.text(layout::padded(area), 0, &format!(" {title} "), heading);
+        layout::inside(area)
+    }
+
+    /// Draws an empty frame over the screen, and returns the area for its text.
+    pub fn window(&mut self, area: Rect, title: &str) -> Rect {
+        Clear.render(area, self.buffer);
+        self.buffer.set_style(area, self.theme.background());
+        self.targets.push((area, Target::Nothing));
+        layout::padded(self.frame(area, title, true))
+    }
+
+    /// Says on the border below `area` how many lines of a list are out of sight.
+    pub fn more(&mut self, area: Rect, shown: Range<usize>, total: usize) {
+        let mut right = area.right();
+        for (count, arrow, by) in [
+            (total.saturating_sub(shown.end), '↓', 10),
+            (shown.start, '↑', -10),
+        ] {
+            let label = format!(" {arrow} {count} more ");
+            let width = text::width(&label) as u16;
+            if count > 0 && right >= area.x + width {
+                right -= width;
+                let mut place = Rect::new(right, area.bottom(), width, 1);
+                self.button(&mut place, &[(&label, Tint::Strong)], Action::Move(by));
+            }
+        }
+    }
+}
+
+/// A copy of one area of a screen.
+pub fn crop(screen: &Buffer, area: Rect) -> Buffer {
+    let area = area.intersection(screen.area);
+    let cell = |position: Position| screen[position].clone();
+    Buffer {
+        area: Rect::new(0, 0, area.width, area.height),
+        content: area.positions().map(cell).collect(),
+    }
+}
+
+/// A screen as lines of text.
+pub fn to_text(screen: &Buffer) -> String {
+    let mut lines = String::new();
+    for row in screen.content.chunks(usize::from(screen.area.width.max(1))) {
+        let mut column = 0;
+        while let Some(symbol) = row.get(column).map(Cell::symbol) {
+            lines.push_str(symbol);
+            column += text::width(symbol).max(1);
+        }
+        lines.push('\n');
+    }
+    lines
+}

@@ -1,0 +1,217 @@
+//! `seedbed explore` and `seedbed picture`: the lab in a terminal, as plain lines, or as an image.
+
+mod desktop;
+mod plain;
+mod preferences_file;
+mod terminal;
+
+pub use desktop::Desktop;
+
+use std::io::{self, IsTerminal};
+
+use anyhow::{Error, ensure};
+use clap::Args;
+use seedbed_scenarios::course::{Exercise, Simulation};
+use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::file;
+use seedbed_sim::{Instant, Span};
+
+use self::preferences_file::PreferencesFile;
+use super::colours_are_wanted;
+use super::source::Source;
+use crate::actions::Action;
+use crate::host::{Headless, Host};
+use crate::layout::{SMALLEST, Size};
+use crate::model::{Catalog, Goal, Model, Parent};
+use crate::text::parse_span;
+use crate::theme::{Theme, Tint};
+use crate::update::Input;
+use crate::{crash, draw, picture, tour};
+
+/// The options of `seedbed explore`.
+#[derive(Args, Debug, Default)]
+pub struct Options {
+    /// Change a setting, as `:` does in the lab; may be repeated
+    #[arg(long = "set", value_name = "PATH=VALUE")]
+    settings: Vec<String>,
+    /// Start at this virtual time, such as 120ms or 1.5s
+    #[arg(long, value_name = "TIME", value_parser = parse_span)]
+    at: Option<Span>,
+    /// The colours: dark, light or mono
+    #[arg(long)]
+    theme: Option<Theme>,
+    /// Print the run's story as plain lines, for screen readers and pipes
+    #[arg(long, conflicts_with_all = ["at", "theme"])]
+    plain: bool,
+}
+
+/// `seedbed` without a command. The first start begins with the tour.
+pub(super) fn browse() -> anyhow::Result<()> {
+    let (mut host, file) = start(None, Parent::Catalog)?;
+    host.model.catalog = Catalog::load();
+    if !host.model.preferences.tour_seen {
+        let _ = host.send(Input::Do(Action::Tour));
+    }
+    terminal::run(host, file)
+}
+
+pub(super) fn explore(argument: &str, seed: u64, options: &Options) -> anyhow::Result<()> {
+    let variant = read(argument, seed)?;
+    // This reports a wrong setting in full, where the lab has only one line for it.
+    let scenario = match &options.settings[..] {
+        [] => variant.scenario().clone(),
+        settings => file::edit::apply(variant.name(), variant.text(), settings)?.1,
+    };
+    if options.plain {
+        return plain::print_story(variant.name(), &scenario, &options.settings, seed);
+    }
+    let (mut host, file) = start(options.theme, Parent::Shell)?;
+    host.open(variant, seed, None);
+    host.set(&options.settings).map_err(Error::msg)?;
+    if let Some(at) = options.at {
+        host.seek(Goal::Time(Instant::ZERO + at));
+    }
+    if !host.model.preferences.tour_seen {
+        if (argument, seed, options.at) == (tour::SCENARIO, 1, None) && options.settings.is_empty()
+        {
+            let _ = host.send(Input::Do(Action::Tour));
+        } else {
+            host.model.notify(
+                Tint::Accent,
+                "New here? Type :tour and Enter for a tour of one minute.",
+            );
+        }
+    }
+    terminal::run(host, file)
+}
+
+/// `seedbed course lab`.
+pub(super) fn explore_exercise(
+    exercise: &Exercise,
+    simulation: Simulation,
+    seed: u64,
+    at: Option<Span>,
+) -> anyhow::Result<()> {
+    let variant = variant_of(exercise, &simulation)?;
+    let (mut host, file) = start(None, Parent::Shell)?;
+    host.open(variant, seed, Some(simulation));
+    if let Some(at) = at {
+        host.seek(Goal::Time(Instant::ZERO + at));
+    }
+    terminal::run(host, file)
+}
+
+/// An exercise's scenario as text that the lab can edit, with the task on its card.
+fn variant_of(exercise: &Exercise, simulation: &Simulation) -> anyhow::Result<Variant> {
+    let mut scenario = simulation.scenario().clone();
+    scenario.teaches = exercise.summary();
+    Ok(Variant::parse(simulation.name(), &file::write(&scenario))?)
+}
+
+/// The lab without a terminal, at the start of a scenario: a name from the catalog, or a file.
+///
+/// # Errors
+/// If there is no such scenario, or its file is invalid.
+pub fn open_headless(argument: &str, seed: u64, size: Size) -> anyhow::Result<Host> {
+    let mut host = Host::new(
+        Model::new(size, Theme::Dark, Parent::Shell),
+        Box::new(Headless),
+    );
+    host.open(read(argument, seed)?, seed, None);
+    Ok(host)
+}
+
+/// The lab's screen as an SVG, at virtual time `at` or at the end, after `keys` were pressed.
+///
+/// # Errors
+/// As [`open_headless`], and if a key leaves the lab.
+pub fn draw_picture(
+    argument: &str,
+    seed: u64,
+    at: Option<Span>,
+    size: Size,
+    keys: &str,
+) -> anyhow::Result<String> {
+    let mut host = open_headless(argument, seed, size)?;
+    host.seek(at.map_or(Goal::End, |at| Goal::Time(Instant::ZERO + at)));
+    host.model.notice = None;
+    host.press(keys).map_err(Error::msg)?;
+    host.finish();
+    Ok(picture::svg(
+        &draw::screen(&host.model),
+        &draw::title(&host.model),
+    ))
+}
+
+fn read(argument: &str, seed: u64) -> anyhow::Result<Variant> {
+    let source = Source::find(argument)?;
+    crash::watch(&source.name(), seed);
+    Ok(Variant::parse(&source.name(), &source.text()?)?)
+}
+
+/// A host for the terminal, with the user's preferences.
+fn start(theme: Option<Theme>, parent: Parent) -> anyhow::Result<(Host, PreferencesFile)> {
+    ensure!(
+        io::stdin().is_terminal() && io::stdout().is_terminal(),
+        "this needs a terminal; `seedbed list`, `seedbed run SCENARIO` and `seedbed explore SCENARIO --plain` work without one"
+    );
+    let file = PreferencesFile::read(preferences_file::default_path())?;
+    let theme = theme
+        .or((!colours_are_wanted()).then_some(Theme::Mono))
+        .or(file.preferences().theme)
+        .unwrap_or_else(theme_of_terminal);
+    let mut model = Model::new(SMALLEST, theme, parent);
+    model.preferences = file.preferences().clone();
+    Ok((Host::new(model, Box::new(Desktop)), file))
+}
+
+/// Many terminals export their colours as `foreground;background`, where 7 and 15 are white.
+fn theme_of_terminal() -> Theme {
+    match std::env::var("COLORFGBG")
+        .unwrap_or_default()
+        .rsplit(';')
+        .next()
+    {
+        Some("7" | "15") => Theme::Light,
+        _ => Theme::Dark,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use seedbed_scenarios::course::{self, Answer, EXERCISES, Kind};
+    use seedbed_scenarios::session::Keep;
+
+    use super::*;
+
+    #[test]
+    fn the_lab_runs_an_exercise_as_the_grader_does() {
+        let at = Instant::from_millis(300);
+        for exercise in EXERCISES.iter().filter(|it| it.kind != Kind::Build) {
+            let answer = Answer {
+                file: "answer.toml",
+                text: &exercise.skeleton(),
+            };
+            let simulation = exercise.simulation(answer, course::Variant::Main).unwrap();
+            let mut graded = simulation.open(2, Keep::Digest);
+            graded.run_until(at);
+            let mut host = Host::new(
+                Model::new(SMALLEST, Theme::Mono, Parent::Shell),
+                Box::new(Headless),
+            );
+            host.open(
+                variant_of(exercise, &simulation).unwrap(),
+                1,
+                Some(simulation),
+            );
+            host.press("s").unwrap();
+            host.seek(Goal::Time(at));
+            assert_eq!(
+                host.model.lab.unwrap().snapshot.digest,
+                graded.digest(),
+                "{}",
+                exercise.folder()
+            );
+        }
+    }
+}

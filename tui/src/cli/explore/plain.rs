@@ -1,0 +1,167 @@
+//! `explore --plain`: the lab's story as sentences, one per line, without frames, columns or colours.
+
+use std::sync::Arc;
+
+use seedbed_scenarios::file::Scenario;
+use seedbed_scenarios::search::why;
+use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_scenarios::view::{IncidentView, OperationState, OperationView, View, Window};
+use seedbed_scenarios::visible;
+use seedbed_sim::{Instant, Seed};
+
+use super::Desktop;
+use crate::cli::output::print;
+use crate::host::Platform;
+use crate::text;
+
+/// A longer run lists only faults, leaders and anomalies.
+const OPERATIONS_MAX: usize = 50;
+const ANOMALIES_MAX: usize = 20;
+
+pub(super) fn print_story(
+    name: &str,
+    scenario: &Scenario,
+    settings: &[String],
+    seed: u64,
+) -> anyhow::Result<()> {
+    say(&format!("{name}, seed {seed}: {}", scenario.title))?;
+    say(&scenario.teaches.replace('\n', " "))?;
+    if !settings.is_empty() {
+        say(&format!("Changed: {}.", settings.join(", ")))?;
+    }
+    let names: Vec<&str> = scenario.node_ids().map(|id| scenario.name(id)).collect();
+    say(&format!("Nodes: {}.", names.join(", ")))?;
+
+    let mut run = session::open(name, scenario.clone(), Seed(seed), Keep::Everything);
+    run.run_to_end();
+    let incidents = run.incidents();
+    print_timeline(&*run, &incidents)?;
+    for (index, incident) in incidents.iter().enumerate() {
+        if incidents[..index]
+            .iter()
+            .rev()
+            .all(|earlier| earlier.title != incident.title)
+        {
+            print_explanation(scenario, Seed(seed), &*run, incident)?;
+        }
+    }
+    if !scenario.suggestions.is_empty() || !scenario.try_next.is_empty() {
+        print("\nTry next.\n")?;
+        say(&scenario.try_next.replace('\n', " "))?;
+    }
+    for suggestion in &scenario.suggestions {
+        let command = text::explore_command(name, &suggestion.set, seed, None);
+        say(&format!("{}: {command} --plain", suggestion.title))?;
+    }
+    Ok(())
+}
+
+fn print_timeline(run: &dyn Session, incidents: &[Arc<IncidentView>]) -> anyhow::Result<()> {
+    let operations = run.operation_count();
+    let rows = if operations <= OPERATIONS_MAX {
+        operations as u16
+    } else {
+        0
+    };
+    let view = run.view(Window {
+        rows,
+        ..Window::plain(Instant::ZERO, run.now())
+    });
+    print("\nWhat happens.\n")?;
+    if operations > OPERATIONS_MAX {
+        say(&format!(
+            "There are {operations} operations; `seedbed run --history` lists them."
+        ))?;
+    }
+    let mut events = events(&view);
+    let anomalies = incidents.iter().take(ANOMALIES_MAX);
+    events.extend(anomalies.map(|it| (it.at, format!("anomaly, {}: {}", it.title, it.summary))));
+    events.sort_by_key(|(at, _)| *at);
+    for (at, event) in events {
+        let stop = if event.ends_with(['.', '!', '?']) {
+            ""
+        } else {
+            "."
+        };
+        say(&format!("At {at}, {event}{stop}"))?;
+    }
+    say(&format!(
+        "At {}, the run ends: {}.",
+        view.now,
+        view.ended.unwrap_or_default()
+    ))?;
+    say(&match incidents.len() {
+        0 => "No anomalies.".to_owned(),
+        count @ ..=ANOMALIES_MAX => format!("{}.", text::counted(count, "anomaly", "anomalies")),
+        count => format!("{count} anomalies, of which the first {ANOMALIES_MAX} are listed."),
+    })?;
+    say(&format!("Digest {:016x}.", run.digest()))
+}
+
+fn events(view: &View) -> Vec<(Instant, String)> {
+    let mut events: Vec<_> = view
+        .operations
+        .iter()
+        .map(|it| (it.invoked_at, operation(it)))
+        .collect();
+    for fault in view.faults.iter().filter(|it| it.id.is_some()) {
+        let what = fault.what.replace('⇄', "and").replace('→', "to");
+        events.push((fault.from, format!("a fault begins: {what}")));
+        events.extend(fault.to.map(|to| (to, format!("a fault ends: {what}"))));
+    }
+    events.extend(view.reigns.iter().map(|it| {
+        (
+            it.from,
+            format!("the node named {} leads, in epoch {}", it.name, it.epoch),
+        )
+    }));
+    events
+}
+
+fn operation(operation: &OperationView) -> String {
+    let replica = &operation.replica;
+    let outcome = match operation.state {
+        OperationState::Ok if replica.is_empty() => "done".to_owned(),
+        OperationState::Ok => format!("answered by {replica}"),
+        OperationState::Fail => "failed".to_owned(),
+        OperationState::Info | OperationState::Open => "outcome unknown".to_owned(),
+    };
+    let result = match &*operation.result {
+        "" => String::new(),
+        "∅" => ": nothing".to_owned(),
+        result => format!(": {result}"),
+    };
+    format!(
+        "{} of {} by user {}, {outcome}{result}",
+        operation.function, operation.key, operation.user
+    )
+}
+
+fn print_explanation(
+    scenario: &Scenario,
+    seed: Seed,
+    run: &dyn Session,
+    incident: &IncidentView,
+) -> anyhow::Result<()> {
+    print(&format!("\nWhy: {} at {}.\n", incident.title, incident.at))?;
+    let mut explanation = why::trace(scenario, run, incident);
+    for stage in Desktop.explanation_stages() {
+        stage(scenario, seed, run, incident, &mut explanation, &|_, _| {
+            true
+        });
+    }
+    for (heading, statements) in crate::pages::explanation_parts(&explanation) {
+        if !statements.is_empty() {
+            say(&format!("{heading}:"))?;
+        }
+        statements.iter().try_for_each(|it| say(&it.text))?;
+    }
+    Ok(())
+}
+
+fn say(line: &str) -> anyhow::Result<()> {
+    if line.is_empty() {
+        return Ok(());
+    }
+    print(&format!("{}\n", visible::line(line)))
+}

@@ -1,0 +1,287 @@
+//! The lab's preferences in `$XDG_CONFIG_HOME/seedbed/lab.toml`. The book's page on the lab describes the format.
+
+use std::ops::{Range, RangeInclusive};
+use std::path::{Path, PathBuf};
+use std::{env, fs, io};
+
+use anyhow::Context;
+use seedbed_scenarios::encoding;
+use seedbed_scenarios::file::Diagnostic;
+use toml_edit::{Document, DocumentMut, InlineTable, Item, Key, Value};
+
+use crate::cli::output::OutputFile;
+use crate::panels::{CATALOG, PanelId};
+use crate::preferences::{HEIGHTS, Preferences, WIDTHS};
+use crate::text;
+
+/// The file, and what was last read from it or written to it.
+#[derive(Debug)]
+pub(super) struct PreferencesFile {
+    path: Option<PathBuf>,
+    stored: Preferences,
+}
+
+/// Where the file belongs; `None` for a user without a home.
+pub(super) fn default_path() -> Option<PathBuf> {
+    let folder = |name| {
+        env::var_os(name)
+            .map(PathBuf::from)
+            .filter(|it| it.is_absolute())
+    };
+    let base = folder("XDG_CONFIG_HOME")
+        .or_else(|| folder("APPDATA"))
+        .or_else(|| Some(folder("HOME")?.join(".config")))?;
+    Some(base.join("seedbed").join("lab.toml"))
+}
+
+impl PreferencesFile {
+    /// Reads the file. A missing one means the defaults.
+    pub(super) fn read(path: Option<PathBuf>) -> anyhow::Result<Self> {
+        let stored = match &path {
+            Some(path) => load(path)?.1,
+            None => Preferences::default(),
+        };
+        Ok(Self { path, stored })
+    }
+
+    pub(super) fn preferences(&self) -> &Preferences {
+        &self.stored
+    }
+
+    /// Writes only the fields that have changed, so comments and another lab's changes survive. A failure is not retried.
+    pub(super) fn store(&mut self, preferences: &Preferences) -> anyhow::Result<()> {
+        let before = std::mem::replace(&mut self.stored, preferences.clone());
+        let Some(path) = self.path.as_ref().filter(|_| before != *preferences) else {
+            return Ok(());
+        };
+        let (mut document, _) = load(path)?;
+        for ((name, old), (_, new)) in fields(&before).into_iter().zip(fields(preferences)) {
+            if old.as_ref().map(Value::to_string) == new.as_ref().map(Value::to_string) {
+                continue;
+            }
+            let Some(mut new) = new else {
+                document.remove(name);
+                continue;
+            };
+            if let Some(old) = document.get(name).and_then(Item::as_value) {
+                new.decor_mut().clone_from(old.decor());
+            }
+            document[name] = Item::Value(new);
+        }
+        let folder = path.parent().expect("the file is in a folder");
+        fs::create_dir_all(folder).with_context(|| format!("can't create {}", folder.display()))?;
+        OutputFile::new(path, true)?.write(|out| write!(out, "{document}"))
+    }
+}
+
+fn fields(preferences: &Preferences) -> [(&'static str, Option<Value>); 5] {
+    let sizes = |sizes: &[Option<u16>]| {
+        let table: InlineTable = CATALOG
+            .iter()
+            .zip(sizes)
+            .filter_map(|(panel, size)| Some((panel_name(panel.id), i64::from((*size)?))))
+            .collect();
+        (!table.is_empty()).then(|| table.into())
+    };
+    [
+        ("theme", preferences.theme.map(|it| it.to_string().into())),
+        ("tour_seen", Some(preferences.tour_seen.into())),
+        (
+            "panels",
+            preferences
+                .panels
+                .as_ref()
+                .map(|it| it.iter().copied().map(panel_name).collect()),
+        ),
+        ("height", sizes(&preferences.heights)),
+        ("width", sizes(&preferences.widths)),
+    ]
+}
+
+fn load(path: &Path) -> anyhow::Result<(DocumentMut, Preferences)> {
+    let name = path.display().to_string();
+    let bytes = match fs::read(path) {
+        Err(error)
+            if matches!(
+                error.kind(),
+                io::ErrorKind::NotFound | io::ErrorKind::NotADirectory
+            ) =>
+        {
+            Vec::new()
+        }
+        read => read.with_context(|| format!("can't read {name}"))?,
+    };
+    let text = encoding::decode(&name, &bytes)?;
+    parse(&text)
+        .map_err(|mistake| Diagnostic::new(&name, &text, mistake.span, &mistake.message).into())
+}
+
+struct Mistake {
+    span: Range<usize>,
+    message: String,
+}
+
+fn expected(span: Option<Range<usize>>, what: &str) -> Mistake {
+    Mistake {
+        span: span.unwrap_or_default(),
+        message: format!("expected {what}"),
+    }
+}
+
+fn parse(text: &str) -> Result<(DocumentMut, Preferences), Mistake> {
+    let document = Document::parse(text).map_err(|error| Mistake {
+        span: error.span().unwrap_or_default(),
+        message: error.message().to_owned(),
+    })?;
+    let mut preferences = Preferences::default();
+    for (name, item) in document.iter() {
+        let wrong = |what| expected(item.span(), what);
+        match name {
+            "theme" => {
+                let theme = item.as_str().and_then(|it| it.parse().ok());
+                preferences.theme = Some(theme.ok_or(wrong(r#""dark", "light" or "mono""#))?);
+            }
+            "tour_seen" => preferences.tour_seen = item.as_bool().ok_or(wrong("true or false"))?,
+            "panels" => {
+                let names = item
+                    .as_array()
+                    .filter(|it| !it.is_empty())
+                    .ok_or(wrong("a list of at least one panel"))?;
+                let panels = names
+                    .iter()
+                    .map(|it| parse_panel(it.as_str().unwrap_or_default(), it.span()));
+                preferences.panels = Some(panels.collect::<Result<_, _>>()?);
+            }
+            "height" => parse_sizes(item, &HEIGHTS, &mut preferences.heights)?,
+            "width" => parse_sizes(item, &WIDTHS, &mut preferences.widths)?,
+            _ => {
+                let names = fields(&preferences).map(|(name, _)| name).join(", ");
+                return Err(expected(
+                    document.key(name).and_then(Key::span),
+                    &format!("one of {names}"),
+                ));
+            }
+        }
+    }
+    Ok((document.into_mut(), preferences))
+}
+
+fn parse_sizes(
+    item: &Item,
+    range: &RangeInclusive<u16>,
+    sizes: &mut [Option<u16>],
+) -> Result<(), Mistake> {
+    let table = item.as_table_like().ok_or(expected(
+        item.span(),
+        "a table, such as { operations = 30 }",
+    ))?;
+    for (name, size) in table.iter() {
+        let panel = parse_panel(name, table.key(name).and_then(Key::span))?;
+        let number = size
+            .as_integer()
+            .and_then(|it| u16::try_from(it).ok())
+            .filter(|it| range.contains(it));
+        let what = format!("a whole number from {} to {}", range.start(), range.end());
+        sizes[panel as usize] = Some(number.ok_or(expected(size.span(), &what))?);
+    }
+    Ok(())
+}
+
+fn parse_panel(name: &str, span: Option<Range<usize>>) -> Result<PanelId, Mistake> {
+    let panels = CATALOG.map(|panel| panel.id);
+    let found = panels
+        .into_iter()
+        .find(|it| panel_name(*it) == text::file_stem(name));
+    found.ok_or_else(|| {
+        expected(
+            span,
+            &format!("one of {}", panels.map(panel_name).join(", ")),
+        )
+    })
+}
+
+fn panel_name(panel: PanelId) -> String {
+    text::file_stem(panel.panel().title)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::theme::Theme;
+
+    #[test]
+    fn a_change_keeps_comments_and_what_another_lab_wrote() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("lab.toml");
+        let saved =
+            "\u{feff}# Mine.\r\ntheme = \"Light\" # by day\r\n[height]\r\n\"In flight\" = 9\r\n";
+        let utf16: Vec<u8> = saved.encode_utf16().flat_map(u16::to_le_bytes).collect();
+        fs::write(&path, utf16).unwrap();
+        let read = || PreferencesFile::read(Some(path.clone())).unwrap();
+        let (mut first, mut second) = (read(), read());
+        let mut wanted = first.preferences().clone();
+        assert_eq!(wanted.theme, Some(Theme::Light));
+        assert_eq!(wanted.heights[PanelId::InFlight as usize], Some(9));
+
+        second
+            .store(&Preferences {
+                tour_seen: true,
+                ..wanted.clone()
+            })
+            .unwrap();
+        wanted.theme = Some(Theme::Mono);
+        wanted.panels = Some(vec![PanelId::Cluster, PanelId::Sections]);
+        wanted.heights[PanelId::Lag as usize] = Some(7);
+        wanted.widths[PanelId::Diagram as usize] = Some(40);
+        first.store(&wanted).unwrap();
+
+        wanted.tour_seen = true;
+        assert_eq!(*read().preferences(), wanted);
+        let text = fs::read_to_string(&path).unwrap();
+        assert!(
+            text.contains("# Mine.") && text.contains("\"mono\" # by day"),
+            "{text}"
+        );
+    }
+
+    #[test]
+    fn a_mistake_is_located_and_never_overwritten() {
+        let folder = tempfile::tempdir().unwrap();
+        let path = folder.path().join("lab.toml");
+        let mut running = PreferencesFile::read(Some(path.clone())).unwrap();
+        for (text, told) in [
+            ("theme = \"blue\"", ":1:9: error: expected \"dark\""),
+            ("\ncolour = 1", ":2:1: error: expected one of theme"),
+            ("panels = []", ":1:10: error: expected a list"),
+            (
+                "panels = [\"lag\", 3]",
+                ":1:18: error: expected one of diagram",
+            ),
+            (
+                "height.lag = 2",
+                ":1:14: error: expected a whole number from 3",
+            ),
+            (
+                "width = { log = 30 }",
+                ":1:11: error: expected one of diagram",
+            ),
+            ("theme = ", "lab.toml:1:"),
+        ] {
+            fs::write(&path, text).unwrap();
+            let error = PreferencesFile::read(Some(path.clone()))
+                .unwrap_err()
+                .to_string();
+            assert!(error.contains(told), "{error}");
+            let tour_seen = !running.preferences().tour_seen;
+            assert!(
+                running
+                    .store(&Preferences {
+                        tour_seen,
+                        ..Preferences::default()
+                    })
+                    .is_err()
+            );
+            assert_eq!(fs::read_to_string(&path).unwrap(), text);
+        }
+    }
+}

@@ -1,0 +1,246 @@
+//! The event loop: keys, mouse and time in, frames out.
+//!
+//! While a run plays or work is under way, it draws about thirty frames a second. Otherwise it sleeps until the next input.
+
+use std::io::{self, BufWriter, Stdout};
+use std::thread;
+use std::time::{Duration, Instant};
+
+use anyhow::Context as _;
+use crossterm::event::{
+    self, Event, KeyCode, KeyEvent, KeyEventKind, KeyModifiers, MouseButton, MouseEventKind,
+};
+use crossterm::execute;
+use crossterm::terminal::{EnterAlternateScreen, enable_raw_mode};
+use ratatui::Terminal;
+use ratatui::backend::CrosstermBackend;
+use ratatui::layout::Position;
+
+use super::preferences_file::PreferencesFile;
+use crate::actions::Key;
+use crate::cli::output::tell;
+use crate::crash;
+use crate::draw::draw;
+use crate::host::{Flow, Host};
+use crate::layout::Size;
+use crate::model::Work;
+use crate::theme::Tint;
+use crate::update::Input;
+
+/// Between two drawings while a run plays.
+const FRAME: Duration = Duration::from_millis(33);
+/// Work that takes longer than this shows its progress.
+const PATIENCE: Duration = Duration::from_millis(8);
+/// How long to wait for a key when nothing moves.
+const IDLE: Duration = Duration::from_secs(3_600);
+/// Preferences are written once the input has paused for this long, so that a drag writes them once.
+const STORE_AFTER: Duration = Duration::from_millis(300);
+
+/// Gives the terminal back when it goes, however that comes about.
+struct Screen {
+    terminal: Terminal<CrosstermBackend<BufWriter<Stdout>>>,
+}
+
+impl Screen {
+    fn open() -> anyhow::Result<Self> {
+        // The theme already follows `NO_COLOR`, and the user may choose another.
+        crossterm::style::force_color_output(true);
+        crash::terminal_is_taken();
+        enable_raw_mode().context("can't take over the terminal")?;
+        execute!(
+            io::stdout(),
+            EnterAlternateScreen,
+            event::EnableMouseCapture
+        )
+        .context("can't take over the terminal")?;
+        let terminal = Terminal::new(CrosstermBackend::new(BufWriter::with_capacity(
+            1 << 16,
+            io::stdout(),
+        )))?;
+        Ok(Self { terminal })
+    }
+}
+
+impl Drop for Screen {
+    fn drop(&mut self) {
+        crash::give_terminal_back();
+    }
+}
+
+/// Shows the lab in the terminal until the user leaves.
+pub(super) fn run(mut host: Host, mut file: PreferencesFile) -> anyhow::Result<()> {
+    let result = event_loop(&mut Screen::open()?, &mut host, &mut file);
+    if let Err(error) = file.store(&host.model.preferences) {
+        tell(&format!("warning: preferences were not saved: {error:#}"));
+    }
+    // Ctrl-C, or a terminal that fails, leaves without asking.
+    if let Some(lab) = host
+        .model
+        .lab
+        .as_ref()
+        .filter(|lab| lab.branches.unsaved() > 0)
+    {
+        tell(&format!(
+            "To return to this branch: {}",
+            crash::rescue(lab)?
+        ));
+    }
+    result
+}
+
+fn event_loop(
+    screen: &mut Screen,
+    host: &mut Host,
+    file: &mut PreferencesFile,
+) -> anyhow::Result<()> {
+    let mut frame_start = Instant::now();
+    let mut shows_progress = false;
+    loop {
+        let patience = if host.is_busy() && !shows_progress {
+            PATIENCE
+        } else {
+            FRAME
+        };
+        if await_answer(host, frame_start + patience) == Flow::Leave {
+            return Ok(());
+        }
+        crash::watch_lab(host.model.lab.as_ref());
+        screen.terminal.draw(|frame| {
+            // The terminal may have changed its size before it has said so.
+            let (width, height) = (frame.area().width, frame.area().height);
+            host.resize(Size { width, height });
+            draw(&host.model, frame.buffer_mut());
+        })?;
+        shows_progress = host.is_busy();
+        let wait = if shows_progress {
+            Duration::ZERO
+        } else if host.is_active() {
+            FRAME.saturating_sub(frame_start.elapsed())
+        } else if host.model.preferences != *file.preferences() {
+            STORE_AFTER
+        } else {
+            IDLE
+        };
+        let mut inputs = read(wait)?;
+        if inputs.is_empty()
+            && let Err(error) = file.store(&host.model.preferences)
+        {
+            host.model.notify(
+                Tint::Doubtful,
+                format!("× Preferences were not saved: {error:#}"),
+            );
+        }
+        let passed = std::mem::replace(&mut frame_start, Instant::now()).elapsed();
+        if host.model.is_playing() {
+            inputs.push(Input::Tick(passed));
+        }
+        for input in inputs {
+            if let Input::Key(key) = input {
+                crash::watch_key(key);
+            }
+            if input == Input::Key(Key::Esc) && shows_progress && host.is_busy() {
+                host.stop();
+            } else if host.send(input) == Flow::Leave {
+                return Ok(());
+            }
+        }
+    }
+}
+
+/// Waits for the last input to be carried out, so that quick work never shows its progress.
+fn await_answer(host: &mut Host, deadline: Instant) -> Flow {
+    loop {
+        let flow = host.poll();
+        let is_waiting = host.is_busy() || host.model.progress_of(Work::Playback).is_some();
+        match deadline.checked_duration_since(Instant::now()) {
+            Some(rest) if is_waiting && flow == Flow::GoOn => thread::park_timeout(rest),
+            _ => return flow,
+        }
+    }
+}
+
+/// Waits for input at most so long, then takes all there is.
+fn read(wait: Duration) -> io::Result<Vec<Input>> {
+    let mut inputs = Vec::new();
+    let mut deadline = Instant::now() + wait;
+    while event::poll(deadline.saturating_duration_since(Instant::now()))? {
+        let event = event::read()?;
+        inputs.extend(translate(&event));
+        // A mouse that only moves is no reason to draw.
+        let only_moved = matches!(event, Event::Mouse(it) if it.kind == MouseEventKind::Moved);
+        if !only_moved {
+            deadline = Instant::now();
+        }
+    }
+    Ok(inputs)
+}
+
+fn translate(event: &Event) -> Option<Input> {
+    match event {
+        Event::Key(key) if key.kind != KeyEventKind::Release => translate_key(key).map(Input::Key),
+        Event::Mouse(mouse) => {
+            let cell = Position::new(mouse.column, mouse.row);
+            match mouse.kind {
+                MouseEventKind::Down(MouseButton::Left) => Some(Input::Click(cell)),
+                MouseEventKind::Drag(MouseButton::Left) => Some(Input::Drag(cell)),
+                MouseEventKind::ScrollUp => Some(Input::Wheel(cell, -1)),
+                MouseEventKind::ScrollDown => Some(Input::Wheel(cell, 1)),
+                _ => None,
+            }
+        }
+        _ => None,
+    }
+}
+
+fn translate_key(key: &KeyEvent) -> Option<Key> {
+    Some(match key.code {
+        // Windows reports AltGr, which many layouts need for `@` and `[`, as Control with Alt.
+        KeyCode::Char(c) if key.modifiers == KeyModifiers::CONTROL => Key::Ctrl(c),
+        KeyCode::Char(c) => Key::Char(c),
+        KeyCode::Enter => Key::Enter,
+        KeyCode::Esc => Key::Esc,
+        KeyCode::Tab => Key::Tab,
+        KeyCode::BackTab => Key::BackTab,
+        KeyCode::Backspace => Key::Backspace,
+        KeyCode::Up => Key::Up,
+        KeyCode::Down => Key::Down,
+        KeyCode::Left => Key::Left,
+        KeyCode::Right => Key::Right,
+        KeyCode::Home => Key::Home,
+        KeyCode::End => Key::End,
+        KeyCode::PageUp => Key::PageUp,
+        KeyCode::PageDown => Key::PageDown,
+        _ => return None,
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn terminal_keys_become_keys_of_the_registry() {
+        let key = |code, modifiers| translate_key(&KeyEvent::new(code, modifiers));
+        assert_eq!(
+            key(KeyCode::Char('c'), KeyModifiers::CONTROL),
+            Some(Key::Ctrl('c'))
+        );
+        assert_eq!(
+            key(KeyCode::Char('G'), KeyModifiers::SHIFT),
+            Some(Key::Char('G'))
+        );
+        assert_eq!(
+            key(KeyCode::BackTab, KeyModifiers::SHIFT),
+            Some(Key::BackTab)
+        );
+        assert_eq!(key(KeyCode::F(5), KeyModifiers::NONE), None);
+    }
+
+    #[test]
+    fn a_released_key_is_no_key() {
+        let mut event = KeyEvent::new(KeyCode::Enter, KeyModifiers::NONE);
+        assert!(translate(&Event::Key(event)).is_some());
+        event.kind = KeyEventKind::Release;
+        assert!(translate(&Event::Key(event)).is_none());
+    }
+}

@@ -1,0 +1,170 @@
+//! The catalog: the tour, the scenarios by chapter, and the card of the selected one.
+
+use ratatui::layout::Rect;
+
+use crate::actions::Action;
+use crate::canvas::{Canvas, Target};
+use crate::layout;
+use crate::model::{Entry, Model};
+use crate::pages::{self, Document};
+use crate::panels::{first_shown, marker};
+use crate::text;
+use crate::theme::Tint;
+
+const TOUR_TITLE: &str = "A tour of the lab in one minute";
+const TOUR_CARD: &str = "Watch a user lose sight of their own comment, ask why, change one setting, and compare the two runs.\n\nPress Enter to start.";
+
+/// From this width on, the card stands beside the list.
+const SIDE_BY_SIDE: u16 = 160;
+const LIST_LINES_MIN: u16 = 6;
+
+pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
+    let layout::Regions {
+        mut header, body, ..
+    } = layout::regions(model);
+    let motto = [
+        ("Seedbed", Tint::Accent),
+        (
+            "  Plant a seed, grow the same failure every time.",
+            Tint::Plain,
+        ),
+    ];
+    canvas.button(&mut header, &motto, Target::Nothing);
+    let (list, card) = if body.width >= SIDE_BY_SIDE {
+        layout::split_left(body, 55)
+    } else {
+        layout::split_top(
+            body,
+            body.height
+                .saturating_sub(13)
+                .max(body.height * 3 / 7)
+                .max(LIST_LINES_MIN),
+        )
+    };
+    draw_list(model, list, canvas);
+    draw_card(model, card, canvas);
+}
+
+fn draw_list(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
+    let catalog = &model.catalog;
+    let shown = catalog.shown();
+    let count = text::counted(shown.iter().flatten().count(), "scenario", "scenarios");
+    let title = match (catalog.typing, catalog.filter.is_empty()) {
+        (true, _) => format!("{count} · search: {}_", catalog.filter),
+        (false, false) => format!("{count} · search: {}", catalog.filter),
+        (false, true) => count,
+    };
+    let area = canvas.frame(frame, &title, true);
+    canvas.on_row(frame, 0, Action::Search.into());
+    if shown.is_empty() {
+        return canvas.text(
+            area,
+            0,
+            "No scenario matches. Esc clears the search.",
+            Tint::Dim,
+        );
+    }
+    let rows = rows(
+        &shown,
+        catalog.filter.trim().is_empty(),
+        usize::from(area.width) - 3,
+    );
+    let selected = rows
+        .iter()
+        .position(|it| it.entry == Some(catalog.selected))
+        .unwrap_or(0);
+    let first = first_shown(selected, rows.len(), usize::from(area.height));
+    let visible = &rows[first..rows.len().min(first + usize::from(area.height))];
+    for (y, row) in (0..).zip(visible) {
+        let Some(index) = row.entry else {
+            canvas.text(area, y, &row.title, Tint::Strong);
+            continue;
+        };
+        let is_selected = index == catalog.selected;
+        let tint = |usual| if is_selected { Tint::Accent } else { usual };
+        let line = canvas.theme.line([
+            (
+                marker(first + usize::from(y) == selected).to_owned(),
+                Tint::Accent,
+            ),
+            (row.name.clone(), tint(Tint::Dim)),
+            (row.title.clone(), tint(Tint::Plain)),
+        ]);
+        canvas.put(area, y, &line);
+        canvas.on_row(area, y, Target::Line(index));
+    }
+    let entries = || visible.iter().filter_map(|row| row.entry);
+    canvas.more(
+        area,
+        entries().min().unwrap_or(0)..entries().max().map_or(0, |last| last + 1),
+        shown.len(),
+    );
+}
+
+/// A line of the list.
+struct Row {
+    /// The index among the shown entries; `None` for a chapter's heading.
+    entry: Option<usize>,
+    name: String,
+    title: String,
+}
+
+/// Long titles wrap, so none is cut.
+fn rows(shown: &[Option<&Entry>], has_headings: bool, width: usize) -> Vec<Row> {
+    let topic = |entry: &Option<&Entry>| entry.map_or("Start here", |it| it.topic);
+    let (mut rows, mut index) = (Vec::new(), 0);
+    for chapter in shown.chunk_by(|a, b| !has_headings || topic(a) == topic(b)) {
+        if has_headings {
+            rows.push(Row {
+                entry: None,
+                name: String::new(),
+                title: topic(&chapter[0]).to_owned(),
+            });
+        }
+        let names = chapter.iter().flatten().map(|it| it.name.len());
+        let name_width = names.fold(26, usize::max) + 2;
+        for entry in chapter {
+            let (mut name, title) = entry.map_or(("tour", TOUR_TITLE), |it| (&it.name, &it.title));
+            for title in text::wrap(title, width.saturating_sub(name_width)) {
+                let name = text::left(std::mem::take(&mut name), name_width);
+                rows.push(Row {
+                    entry: Some(index),
+                    name,
+                    title,
+                });
+            }
+            index += 1;
+        }
+    }
+    rows
+}
+
+fn draw_card(model: &Model, frame: Rect, canvas: &mut Canvas<'_>) {
+    let card = model.card();
+    let area = layout::padded(canvas.frame(frame, card.map_or("About", |it| &it.name), false));
+    let Some(card) = card else {
+        if model.catalog.filter.trim().is_empty() {
+            canvas.paragraph(area, TOUR_CARD, Tint::Plain);
+        }
+        return;
+    };
+    canvas.targets.push((frame, Action::Card.into()));
+    let mut document = Document::new(model.theme, area.width);
+    pages::write_card(model, &mut document);
+    if document.lines.len() > usize::from(area.height) {
+        document = Document::new(model.theme, area.width);
+        pages::write_short_card(card, usize::from(area.height), &mut document);
+        let sign = " i shows the whole card ";
+        let corner = layout::indented(area, area.width - sign.len() as u16);
+        canvas.text(
+            Rect {
+                y: area.bottom(),
+                ..corner
+            },
+            0,
+            sign,
+            Tint::Strong,
+        );
+    }
+    document.draw(0, None, area, canvas);
+}

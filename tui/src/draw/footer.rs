@@ -1,0 +1,120 @@
+//! The lines below the panels: a notice or the scenario's suggestions, and hints. During the tour, its text.
+
+use ratatui::layout::Rect;
+
+use crate::actions::{self, Action, Context, Spec};
+use crate::canvas::{Canvas, Target};
+use crate::layout;
+use crate::model::{Lab, Model, Work};
+use crate::text;
+use crate::theme::Tint;
+use crate::tour;
+
+pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
+    let footer = layout::regions(model).footer;
+    let (message, hints) = layout::split_top(footer, footer.height - 1);
+    if let Some(step) = model.tour {
+        return draw_tour(step, message, hints, canvas);
+    }
+    match (model.progress_of(Work::Command), &model.notice, &model.lab) {
+        (Some(progress), ..) => canvas.text(
+            message,
+            0,
+            &format!("… {progress}; Esc stops"),
+            Tint::Doubtful,
+        ),
+        // A menu shows notices itself.
+        _ if model.context() == Context::Menu => {}
+        // A long notice also takes the line of the hints, until the next key.
+        (_, Some(notice), _) if text::width(&notice.text) > usize::from(footer.width) => {
+            return canvas.paragraph(footer, &notice.text, notice.tint);
+        }
+        (_, Some(notice), _) => canvas.text(message, 0, &notice.text, notice.tint),
+        (_, None, Some(lab)) if model.overlay.is_none() => draw_suggestions(lab, message, canvas),
+        _ => {}
+    }
+    draw_hints(model.context(), hints, canvas);
+}
+
+fn draw_tour(step: usize, message: Rect, mut hints: Rect, canvas: &mut Canvas<'_>) {
+    canvas.paragraph(message, tour::STEPS[step].text, Tint::Accent);
+    let counter = format!(" Tour {} of {} ", step + 1, tour::STEPS.len());
+    canvas.button(&mut hints, &[(&counter, Tint::Selected)], Target::Nothing);
+    canvas.button(
+        &mut hints,
+        &[("enter", Tint::Strong), (" next", Tint::Dim)],
+        Action::Confirm,
+    );
+    canvas.button(
+        &mut hints,
+        &[("esc", Tint::Strong), (" end the tour", Tint::Dim)],
+        Action::Back,
+    );
+}
+
+fn draw_suggestions(lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>) {
+    const MORE: [(&str, Tint); 2] = [("i", Tint::Accent), (" more", Tint::Plain)];
+    let changes = lab.branches.changes(lab.branches.current);
+    let is_made = |suggestion| {
+        changes
+            .iter()
+            .any(|it| lab.card.suggestion_of(it) == Some(suggestion))
+    };
+    let suggestions: Vec<_> = (0..=u8::MAX)
+        .zip(&lab.card.suggestions)
+        .filter(|(_, it)| !is_made(*it))
+        .collect();
+    if !suggestions.is_empty() {
+        canvas.button(&mut line, &[("Try next:", Tint::Strong)], Action::Card);
+    }
+    for (index, &(number, suggestion)) in suggestions.iter().enumerate() {
+        let action = Action::Suggestion(number);
+        let (key, title) = (action.key_name(), format!(" {}", suggestion.title));
+        let reserved = if index + 1 < suggestions.len() { 8 } else { 0 };
+        if key.is_empty() || text::width(&title) + 1 + reserved > usize::from(line.width) {
+            return canvas.button(&mut line, &MORE, Action::Card);
+        }
+        canvas.button(
+            &mut line,
+            &[(&key, Tint::Accent), (&title, Tint::Plain)],
+            action,
+        );
+    }
+}
+
+/// As many hints as fit. The palette, the help and the way out always do.
+fn draw_hints(context: Context, mut line: Rect, canvas: &mut Canvas<'_>) {
+    let is_essential = |spec: &Spec| {
+        matches!(
+            spec.action,
+            Action::Palette | Action::Help | Action::Back | Action::Leave
+        )
+    };
+    let hints: Vec<(&Spec, String, String)> = actions::in_context(context)
+        .filter_map(|spec| {
+            Some((
+                spec,
+                spec.keys.first()?.to_string(),
+                format!(" {}", spec.hint?),
+            ))
+        })
+        .collect();
+    let width = |key: &str, word: &str| text::width(key) + word.len() + 2;
+    let reserved = hints
+        .iter()
+        .filter(|(spec, ..)| is_essential(spec))
+        .map(|(_, key, word)| width(key, word));
+    let mut spare = (usize::from(line.width) + 2).checked_sub(reserved.sum());
+    for (spec, key, word) in &hints {
+        if !is_essential(spec) {
+            spare = spare.and_then(|spare| spare.checked_sub(width(key, word)));
+        }
+        if is_essential(spec) || spare.is_some() {
+            canvas.button(
+                &mut line,
+                &[(key, Tint::Strong), (word, Tint::Dim)],
+                spec.action,
+            );
+        }
+    }
+}

@@ -1,0 +1,345 @@
+//! Carrying out each effect.
+
+use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex};
+
+use seedbed_scenarios::experiment::{self, Change, Variant};
+use seedbed_scenarios::search::why;
+use seedbed_scenarios::session::{Keep, Session};
+use seedbed_scenarios::sweep::{self, Header, LiveSweep, Repeat, Seeds, Until};
+use seedbed_scenarios::{catalog, file};
+use seedbed_sim::Seed;
+
+use super::runs::{self, Branching, Opener};
+use super::tasks::{Message, Slices, once};
+use super::{Host, Stage};
+use crate::draw;
+use crate::model::{Explanation, Goal, Lab, Work};
+use crate::panels::PanelId;
+use crate::text::{self, Pattern};
+use crate::theme;
+use crate::update::{Effect, Input, Reply, receive};
+
+/// A sweep's job runs seeds until it has seen this many events, and then yields.
+const SWEEP_SLICE_EVENTS: u64 = 10_000;
+
+/// Whether an effect has to wait for the lookahead.
+pub(super) fn needs_the_end(effect: &Effect) -> bool {
+    use Effect as E;
+    matches!(
+        effect,
+        E::AfterLookahead(_)
+            | E::Travel(Goal::End)
+            | E::Explain(_)
+            | E::Inspect(_)
+            | E::Compare(_)
+            | E::Search(..)
+            | E::Save(_)
+    )
+}
+
+impl Host {
+    pub(super) fn apply(&mut self, effect: Effect) {
+        let reply = match effect {
+            Effect::Open(name) => {
+                let entry = catalog::find(&name).expect("the interface lists only the catalog");
+                let variant = Variant::parse(&name, entry.text).expect("the catalog is valid");
+                return self.open(variant, 1, None);
+            }
+            Effect::AfterLookahead(action) => return self.handle(Input::Do(action)),
+            Effect::Stop(work) => return self.tasks.stop(work),
+            Effect::Close => return self.close(),
+            Effect::Copy(copied) => self.platform.copy(&copied).map(|()| {
+                Reply::Done(match copied.lines().count() {
+                    1 => format!("Copied: {}", copied.trim_end()),
+                    lines => format!("Copied {lines} lines."),
+                })
+            }),
+            Effect::Picture => {
+                let (title, cells) = draw::focused_cells(&self.model);
+                let file = self
+                    .platform
+                    .save_picture(&text::file_stem(&format!("seedbed {title}")), &cells);
+                file.map(|file| Reply::Done(format!("Saved {file}.")))
+            }
+            Effect::Propose(kind, node, number) => {
+                let proposal = self
+                    .session
+                    .as_ref()
+                    .and_then(|it| it.propose(kind, node, number));
+                Ok(Reply::Proposed(kind, proposal))
+            }
+            Effect::Play(until) => return self.travel(Work::Playback, Goal::Time(until)),
+            Effect::Travel(goal) => return self.travel(Work::Command, goal),
+            other => return self.start(other),
+        };
+        receive(&mut self.model, reply.unwrap_or_else(Reply::Refused));
+    }
+
+    pub(super) fn look_ahead(&mut self, steps_max: u64) {
+        if let (Some(session), Some(lab)) = (&self.session, &self.model.lab) {
+            let job = runs::lookahead(session.fork(), lab.view.duration, steps_max);
+            self.tasks
+                .start(&*self.platform, Work::Lookahead, vec![job]);
+        }
+    }
+
+    fn travel(&mut self, work: Work, goal: Goal) {
+        let (Some(session), Some(lab)) = (&mut self.session, &self.model.lab) else {
+            return;
+        };
+        let duration = lab.view.duration;
+        let mut fork = match &self.finished {
+            Some(finished) if runs::is_just_ahead(&**session, &**finished, goal) => {
+                self.answered = None;
+                return runs::jump(&mut **session, goal);
+            }
+            Some(finished)
+                if work == Work::Command && runs::is_far_ahead(&**session, goal, duration) =>
+            {
+                finished.fork()
+            }
+            _ => session.fork(),
+        };
+        let job = once(move |reporter| {
+            runs::travel(&mut *fork, goal, duration, reporter)?;
+            Ok(Message::Moved(fork))
+        });
+        self.tasks.start(&*self.platform, work, vec![job]);
+    }
+
+    /// Starts the task of an effect that may take long.
+    fn start(&mut self, effect: Effect) {
+        let (Some(session), Some(lab)) = (&self.session, &self.model.lab) else {
+            return;
+        };
+        let finished = || {
+            self.finished
+                .as_ref()
+                .expect("the effect waited for the lookahead")
+                .fork()
+        };
+        let variant = |branch: usize| lab.branches.all[branch].variant.clone();
+        let (opener, seed) = (self.opener.clone(), lab.view.seed);
+        let (work, job) = match effect {
+            Effect::Load { branch, seed, goal } => {
+                let variant = variant(branch);
+                let job = once(move |reporter| {
+                    let session = opener.replay(&variant, seed, goal, reporter)?;
+                    let reply = Reply::Loaded(branch, runs::plain_view(&*session));
+                    Ok(Message::Replaced(session, reply))
+                });
+                (Work::Command, job)
+            }
+            Effect::Change(parent, change) => {
+                let (branching, session) = (Branching::new(lab, parent, change), session.fork());
+                (
+                    Work::Command,
+                    once(move |reporter| branching.run(&opener, &*session, reporter)),
+                )
+            }
+            Effect::Inspect(event) => {
+                let finished = finished();
+                let job = once(move |_| {
+                    let causality = finished
+                        .causality(event)
+                        .ok_or(format!("This run has no event {event}."))?;
+                    Ok(Message::Reply(Reply::Inspected(causality)))
+                });
+                (Work::Command, job)
+            }
+            Effect::ListSettings => (Work::Command, list_settings(lab)),
+            Effect::Search(panel, filter) => {
+                (Work::Command, search(lab, finished(), panel, filter))
+            }
+            Effect::Save(file) => (Work::Command, save(lab, opener, finished(), file)),
+            Effect::Explain(incident) => {
+                // Reruns would run the correct code, and so explain another run.
+                let stages = if opener.has_bug() {
+                    &[]
+                } else {
+                    self.platform.explanation_stages()
+                };
+                (
+                    Work::Explanation,
+                    explain(lab, finished(), incident, stages),
+                )
+            }
+            Effect::Compare(baseline) => {
+                let (variant, finished) = (variant(baseline), finished());
+                let job = once(move |reporter| {
+                    let baseline = opener.replay(&variant, seed, Goal::End, reporter)?;
+                    let comparison = experiment::compare(&*baseline, &*finished);
+                    Ok(Message::Reply(Reply::Compared(
+                        comparison,
+                        baseline.incidents().len(),
+                    )))
+                });
+                (Work::Comparison, job)
+            }
+            Effect::Sweep(seeds) => return self.sweep(&variant(lab.branches.current), seeds),
+            _ => unreachable!("`apply` carries out all other effects"),
+        };
+        self.tasks.start(&*self.platform, work, vec![job]);
+    }
+
+    fn sweep(&mut self, variant: &Variant, seeds: u64) {
+        let range = Seeds {
+            from: 1,
+            to: seeds + 1,
+        };
+        let live = LiveSweep::new(Header::new(
+            variant.name(),
+            variant.text(),
+            variant.scenario(),
+            range,
+            Until::All,
+        ));
+        receive(&mut self.model, Reply::Swept(live.view()));
+        let shared = Arc::new((Mutex::new(live), AtomicU64::new(range.from)));
+        let job = |_| -> Slices {
+            let (shared, variant, opener) =
+                (Arc::clone(&shared), variant.clone(), self.opener.clone());
+            Box::new(move |reporter| {
+                let (live, next_seed) = &*shared;
+                let live = || live.lock().expect("no job panics with the lock");
+                let (mut events, mut goes_on) = (0, true);
+                while goes_on && events < SWEEP_SLICE_EVENTS {
+                    let seed = next_seed.fetch_add(1, Ordering::Relaxed);
+                    goes_on = seed < range.to;
+                    if goes_on {
+                        let line = sweep::run(
+                            seed,
+                            &|seed| opener.open(&variant, seed, Keep::Digest),
+                            Repeat::Once,
+                        )
+                        .line;
+                        events += line.events + 1;
+                        live().add(&line);
+                    }
+                }
+                // Sending under the lock keeps the views in order.
+                let live = live();
+                if !goes_on || reporter.is_drained() {
+                    reporter.send(Message::Reply(Reply::Swept(live.view())));
+                }
+                goes_on
+            })
+        };
+        let jobs = (0..self.platform.processors()).map(job).collect();
+        self.tasks.start(&*self.platform, Work::Sweep, jobs);
+    }
+}
+
+/// Lists the settings with the values that the user gave them last, whether from the start or in a fork.
+fn list_settings(lab: &Lab) -> Slices {
+    let variant = lab.branches.current().variant.clone();
+    let mut forked = Vec::new();
+    for origin in lab.branches.changes(lab.branches.current) {
+        if let Change::SetFromNow(assignments) = &origin.change {
+            forked.extend_from_slice(assignments);
+        }
+    }
+    once(move |_| {
+        let edited = file::edit::apply(variant.name(), variant.text(), &forked);
+        let text = edited.as_ref().map_or(variant.text(), |(text, _)| text);
+        Ok(Message::Reply(Reply::Settings(file::edit::options(text))))
+    })
+}
+
+fn save(lab: &Lab, opener: Opener, finished: Box<dyn Session>, file: String) -> Slices {
+    let variant = lab.branches.current().variant.clone();
+    let changes: Vec<String> = lab
+        .branches
+        .changes(lab.branches.current)
+        .iter()
+        .map(|it| it.description.clone())
+        .collect();
+    once(move |_| {
+        if opener.has_bug() {
+            return Err("A scenario file cannot hold this exercise's planted bug.".to_owned());
+        }
+        let text = variant.to_file(&file, &*finished, &changes);
+        Ok(Message::Save {
+            file,
+            text,
+            digest: finished.digest(),
+        })
+    })
+}
+
+/// Each slice is one stage, so the cause is on the screen before the first rerun starts.
+fn explain(
+    lab: &Lab,
+    finished: Box<dyn Session>,
+    index: usize,
+    stages: &'static [Stage],
+) -> Slices {
+    let (variant, seed) = (lab.branches.current().variant.clone(), Seed(lab.view.seed));
+    let incident = Arc::clone(&lab.incidents()[index]);
+    let (mut stages, mut so_far) = (stages.iter(), None);
+    Box::new(move |reporter| {
+        if let Some(view) = &mut so_far
+            && let Some(stage) = stages.next()
+        {
+            let progress = |stage: &str, runs| reporter.progress(format!("{stage}, {runs} runs"));
+            stage(
+                variant.scenario(),
+                seed,
+                &*finished,
+                &incident,
+                view,
+                &progress,
+            );
+        }
+        let view =
+            so_far.get_or_insert_with(|| why::trace(variant.scenario(), &*finished, &incident));
+        let is_complete = stages.len() == 0;
+        let explanation = Explanation {
+            incident: index,
+            view: view.clone(),
+            is_complete,
+        };
+        reporter.send(Message::Reply(Reply::Explained(explanation)));
+        !is_complete
+    })
+}
+
+fn search(lab: &Lab, finished: Box<dyn Session>, panel: PanelId, filter: String) -> Slices {
+    let incidents = lab.incidents().to_vec();
+    once(move |reporter| {
+        let pattern = Pattern::new(&filter);
+        let (count, is_match): (usize, &dyn Fn(usize) -> bool) = match panel {
+            PanelId::Operations => (finished.operation_count(), &|index| {
+                finished.operation_view(index).is_some_and(|it| {
+                    let (_, state, _) = theme::operation_state(it.state);
+                    pattern.matches(&[
+                        &it.user,
+                        &it.function,
+                        &it.key,
+                        state,
+                        &it.result,
+                        &it.replica,
+                    ])
+                })
+            }),
+            PanelId::Anomalies => (incidents.len(), &|index| {
+                let it = &incidents[index];
+                pattern.matches(&[&it.title, &it.summary, &it.guarantees.join(" ")])
+            }),
+            _ => (finished.event_count() as usize, &|index| {
+                finished
+                    .event_line(runs::event_at(index))
+                    .is_some_and(|it| pattern.matches(&[&it.kind, &it.text]))
+            }),
+        };
+        let matches = (0..count)
+            .take_while(|index| {
+                index % 4_096 > 0
+                    || reporter.progress(format!("searching, {}%", index / count.div_ceil(100)))
+            })
+            .filter(|index| is_match(*index))
+            .collect();
+        Ok(Message::Reply(Reply::Found(panel, filter, matches)))
+    })
+}

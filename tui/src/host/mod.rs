@@ -1,0 +1,317 @@
+//! Between the interface and the run: carries out [`Effect`]s and answers with [`Reply`]s.
+//!
+//! The terminal, the web page, pictures and tests all drive a run through a [`Host`], so they cannot differ.
+//!
+//! - Whatever may outlast a frame is a task that works on a fork of the run. Stopping it just drops the fork.
+//! - Inputs are handled in order. One that arrives while the previous one is being carried out waits, so typing ahead gives
+//!   the same result as typing slowly.
+//! - Every run is also run to its end in the background. This *lookahead* finds the anomalies, and its checkpoints make every
+//!   later jump short.
+//! - Only the current branch is kept running. Switching to another one replays it.
+
+mod effects;
+mod platform;
+mod runs;
+mod tasks;
+
+pub use platform::{Headless, Job, Platform, Stage};
+
+use std::collections::VecDeque;
+
+use seedbed_scenarios::course::Simulation;
+use seedbed_scenarios::experiment::{Change, Variant};
+use seedbed_scenarios::session::{Keep, Session};
+
+use self::runs::Opener;
+use self::tasks::{Message, Tasks};
+use crate::actions::Key;
+use crate::layout::Size;
+use crate::model::{Goal, Model, Progress, Query, Work};
+use crate::theme::Tint;
+use crate::update::{Effect, Input, Reply, receive, update};
+
+/// Whether the program goes on.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[must_use]
+pub enum Flow {
+    /// It does.
+    GoOn,
+    /// The user wants to leave.
+    Leave,
+}
+
+/// Holds the model, the open run and the work on it.
+pub struct Host {
+    /// What the screen shows.
+    pub model: Model,
+    platform: Box<dyn Platform>,
+    opener: Opener,
+    session: Option<Box<dyn Session>>,
+    /// A fork of the session at its end, once the lookahead has got there.
+    finished: Option<Box<dyn Session>>,
+    /// The query that the model's snapshot answers; `None` if the run has moved since.
+    answered: Option<Query>,
+    tasks: Tasks,
+    effects: VecDeque<Effect>,
+    inputs: VecDeque<Input>,
+}
+
+impl Host {
+    /// A host without a run.
+    pub fn new(model: Model, platform: Box<dyn Platform>) -> Self {
+        Self {
+            model,
+            platform,
+            opener: Opener::default(),
+            session: None,
+            finished: None,
+            answered: None,
+            tasks: Tasks::default(),
+            effects: VecDeque::new(),
+            inputs: VecDeque::new(),
+        }
+    }
+
+    /// Opens a scenario at its start. An exercise's planted bug stays in all of its branches and seeds.
+    pub fn open(&mut self, variant: Variant, seed: u64, exercise: Option<Simulation>) {
+        self.opener = Opener::new(exercise);
+        let session = self.opener.open(&variant, seed, Keep::Everything);
+        let reply = Reply::Opened(variant, runs::plain_view(&*session));
+        self.take(Message::Replaced(session, reply));
+        self.refresh();
+    }
+
+    /// Makes a branch of the run that was just opened, with these settings.
+    ///
+    /// # Errors
+    /// If a setting is invalid.
+    pub fn set(&mut self, settings: &[String]) -> Result<(), String> {
+        if let (Some(lab), Some(session), [_, ..]) = (&self.model.lab, &self.session, settings) {
+            let branching = runs::Branching::new(lab, 0, Change::Set(settings.to_vec()));
+            let message = branching.run(&self.opener, &**session, &tasks::Reporter::default())?;
+            self.take(message);
+            self.model.notice = None;
+            self.refresh();
+        }
+        Ok(())
+    }
+
+    /// Goes to a moment without a key.
+    pub fn seek(&mut self, goal: Goal) {
+        self.effects.push_back(Effect::Travel(goal));
+        let _ = self.poll();
+    }
+
+    /// Changes the size of the screen at once.
+    pub fn resize(&mut self, size: Size) {
+        self.model.size = size;
+        self.refresh();
+    }
+
+    /// Handles an input, or queues it if the host is busy.
+    pub fn send(&mut self, input: Input) -> Flow {
+        match (input, self.inputs.back()) {
+            (Input::Key(Key::Ctrl('c')), _) => return Flow::Leave,
+            (Input::Tick(_), _) if self.is_busy() || self.tasks.has(Work::Playback) => {}
+            (Input::Drag(_), Some(Input::Drag(_))) => {
+                self.inputs.pop_back();
+                self.inputs.push_back(input);
+            }
+            _ => {
+                self.tasks.stop(Work::Playback);
+                self.inputs.push_back(input);
+            }
+        }
+        self.poll()
+    }
+
+    /// Presses keys on a platform without threads. Each waits for the open page to be complete.
+    ///
+    /// # Errors
+    /// If a key leaves the lab.
+    pub fn press(&mut self, keys: &str) -> Result<(), String> {
+        for key in keys.chars() {
+            if self.model.page().is_some() {
+                self.finish();
+            }
+            if self.send(Input::Key(key.into())) == Flow::Leave {
+                return Err(format!("the key {key:?} leaves the lab"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Takes in what tasks have reported, and goes on with whatever waited for it.
+    pub fn poll(&mut self) -> Flow {
+        loop {
+            self.tasks.run_to_end(Work::Command);
+            self.tasks.run_to_end(Work::Playback);
+            while let Some(message) = self.tasks.next_message() {
+                self.take(message);
+            }
+            self.refresh();
+            if self.tasks.has(Work::Command) {
+                break;
+            }
+            if self.awaits_lookahead() {
+                if !self.tasks.has(Work::Lookahead) {
+                    self.look_ahead(u64::MAX);
+                }
+                if !self.tasks.run_to_end(Work::Lookahead) {
+                    break;
+                }
+            } else if let Some(effect) = self.effects.pop_front() {
+                if effect == Effect::Quit {
+                    return Flow::Leave;
+                }
+                self.apply(effect);
+            } else if self.awaits_page() {
+                if !self.tasks.run_slices() {
+                    break;
+                }
+            } else if let Some(input) = self.inputs.pop_front() {
+                self.handle(input);
+            } else {
+                break;
+            }
+        }
+        self.show_progress();
+        Flow::GoOn
+    }
+
+    /// Does a slice of each background task, on a platform without threads. Returns whether there was any.
+    pub fn work(&mut self) -> bool {
+        let worked = self.tasks.run_slices();
+        let _ = self.poll();
+        worked
+    }
+
+    /// Does all background work, on a platform without threads.
+    pub fn finish(&mut self) {
+        while self.work() {}
+    }
+
+    /// Whether the last input is still being carried out.
+    pub fn is_busy(&self) -> bool {
+        self.tasks.has(Work::Command) || !self.effects.is_empty() || !self.inputs.is_empty()
+    }
+
+    /// Whether the screen will change without any input.
+    pub fn is_active(&self) -> bool {
+        self.model.is_playing() || !self.model.progress.is_empty()
+    }
+
+    /// Gives up what the last input asked for, and the inputs that waited for it.
+    pub fn stop(&mut self) {
+        if self.awaits_lookahead() {
+            self.tasks.stop(Work::Lookahead);
+        }
+        self.tasks.stop(Work::Command);
+        self.effects.clear();
+        self.inputs.clear();
+        self.model
+            .notify(Tint::Strong, "Stopped. The run is as it was.");
+        self.show_progress();
+    }
+
+    fn awaits_lookahead(&self) -> bool {
+        self.session.is_some()
+            && self.finished.is_none()
+            && self.effects.front().is_some_and(effects::needs_the_end)
+    }
+
+    /// Whether the next input is meant for a page that is still empty. Esc need not wait.
+    fn awaits_page(&self) -> bool {
+        let is_empty = self.model.lab.as_ref().is_some_and(|lab| {
+            let is_explained = lab
+                .explanation
+                .as_ref()
+                .is_some_and(|it| it.incident == lab.incident);
+            self.tasks.has(Work::Comparison) || (self.tasks.has(Work::Explanation) && !is_explained)
+        });
+        is_empty
+            && self
+                .inputs
+                .front()
+                .is_some_and(|it| *it != Input::Key(Key::Esc))
+    }
+
+    fn handle(&mut self, input: Input) {
+        self.effects.extend(update(&mut self.model, input));
+    }
+
+    fn take(&mut self, message: Message) {
+        match message {
+            Message::Reply(reply) => receive(&mut self.model, reply),
+            Message::Moved(session) => {
+                let previous = self.session.replace(session);
+                self.discard(previous);
+            }
+            Message::Replaced(session, reply) => {
+                self.close();
+                self.session = Some(session);
+                receive(&mut self.model, reply);
+                self.look_ahead(runs::UNASKED_STEPS_MAX);
+            }
+            Message::Save { file, text, digest } => {
+                let saved = self.platform.save(&file, text.as_bytes());
+                receive(
+                    &mut self.model,
+                    saved.map_or_else(Reply::Refused, |()| Reply::Saved(file, digest)),
+                );
+            }
+            Message::Finished(session, outcome) => {
+                self.finished = Some(session);
+                receive(&mut self.model, Reply::LookedAhead(outcome));
+            }
+        }
+    }
+
+    fn close(&mut self) {
+        self.tasks = Tasks::default();
+        for session in [self.session.take(), self.finished.take()] {
+            self.discard(session);
+        }
+    }
+
+    /// Frees a session on another thread if there is one, because a large one takes milliseconds.
+    fn discard(&mut self, mut session: Option<Box<dyn Session>>) {
+        self.answered = None;
+        if session.is_some() {
+            self.platform.spawn(Box::new(move || {
+                session.take();
+                false
+            }));
+        }
+    }
+
+    /// Answers the model's query if it or the run has changed. The query depends on the view, so that may take a second round.
+    fn refresh(&mut self) {
+        for _ in 0..3 {
+            let (Some(session), Some(lab)) = (&self.session, &self.model.lab) else {
+                return;
+            };
+            let query = Query::of(&self.model, lab);
+            if self.answered.as_ref() == Some(&query) {
+                return;
+            }
+            receive(&mut self.model, runs::answer(&**session, &query));
+            self.answered = Some(query);
+        }
+    }
+
+    fn show_progress(&mut self) {
+        self.model.progress = self.tasks.progress();
+        if self.awaits_lookahead() {
+            let text = self
+                .model
+                .progress_of(Work::Lookahead)
+                .unwrap_or_default()
+                .to_owned();
+            self.model.progress.push(Progress {
+                work: Work::Command,
+                text,
+            });
+        }
+    }
+}

@@ -1,0 +1,62 @@
+//! What differs between a terminal and a web page: threads, files and the clipboard.
+
+use ratatui::buffer::Buffer;
+use seedbed_scenarios::file::Scenario;
+use seedbed_scenarios::search::why;
+use seedbed_scenarios::session::Session;
+use seedbed_scenarios::view::{ExplanationView, IncidentView};
+use seedbed_sim::Seed;
+
+/// Work in slices. Each call does one, and returns whether more remain.
+pub type Job = Box<dyn FnMut() -> bool + Send>;
+
+/// A stage of an explanation that reruns the scenario.
+pub type Stage = fn(
+    &Scenario,
+    Seed,
+    &dyn Session,
+    &IncidentView,
+    &mut ExplanationView,
+    &(dyn Fn(&str, u64) -> bool + Sync),
+);
+
+const NEEDS_TERMINAL: &str = "This works only in the terminal.";
+
+/// The services of the surroundings. Errors are one line for the user. The defaults offer none.
+pub trait Platform {
+    /// Runs a job on another thread, or hands it back if it cannot.
+    fn spawn(&self, job: Job) -> Option<Job> {
+        Some(job)
+    }
+
+    /// How many jobs a sweep should use.
+    fn processors(&self) -> usize {
+        1
+    }
+
+    /// The stages that follow the tracing of a cause. The default leaves out shrinking, which cannot be stopped without threads.
+    fn explanation_stages(&self) -> &'static [Stage] {
+        &[why::confirm]
+    }
+
+    /// Writes a new file.
+    fn save(&self, _file: &str, _contents: &[u8]) -> Result<(), String> {
+        Err(NEEDS_TERMINAL.to_owned())
+    }
+
+    /// Writes cells as an image under a free name that begins with `stem`, and returns that name.
+    fn save_picture(&self, _stem: &str, _cells: &Buffer) -> Result<String, String> {
+        Err(NEEDS_TERMINAL.to_owned())
+    }
+
+    /// Puts text on the clipboard.
+    fn copy(&self, _text: &str) -> Result<(), String> {
+        Err(NEEDS_TERMINAL.to_owned())
+    }
+}
+
+/// No threads and no side effects: for web pages and pictures.
+#[derive(Clone, Copy, Debug)]
+pub struct Headless;
+
+impl Platform for Headless {}

@@ -1,0 +1,257 @@
+//! What the host does with a session: open it, move it, branch from it and look at it.
+
+use std::sync::Arc;
+
+use seedbed_scenarios::course::Simulation;
+use seedbed_scenarios::experiment::{Change, Variant};
+use seedbed_scenarios::session::{Keep, Session};
+use seedbed_scenarios::view::{View, Window};
+use seedbed_sim::{EventId, Instant, Seed, Span};
+
+use super::tasks::{Message, Reporter, Slices};
+use crate::model::{Branch, Fork, Goal, Lab, Moment, Origin, Outcome, Query, Snapshot};
+use crate::update::Reply;
+
+/// The steps between two reports of progress.
+const SLICE_STEPS: u64 = 4_096;
+
+/// The most events that are simulated between a key and its frame without a task.
+const INLINE_EVENTS_MAX: u64 = 2_500;
+
+/// A lookahead that nobody waits for ends after this many steps, because a trace takes memory.
+pub(super) const UNASKED_STEPS_MAX: u64 = 2_000_000;
+
+/// Opens runs, with an exercise's planted bug if there is one.
+#[derive(Clone, Default)]
+pub(super) struct Opener(Option<Arc<Simulation>>);
+
+impl Opener {
+    pub(super) fn new(exercise: Option<Simulation>) -> Self {
+        Self(exercise.filter(Simulation::has_bug).map(Arc::new))
+    }
+
+    pub(super) fn has_bug(&self) -> bool {
+        self.0.is_some()
+    }
+
+    pub(super) fn open(&self, variant: &Variant, seed: u64, keep: Keep) -> Box<dyn Session> {
+        match &self.0 {
+            Some(exercise) => exercise.open_changed(variant.scenario().clone(), seed, keep),
+            None => variant.open(Seed(seed), keep),
+        }
+    }
+
+    pub(super) fn replay(
+        &self,
+        variant: &Variant,
+        seed: u64,
+        goal: Goal,
+        reporter: &Reporter,
+    ) -> Result<Box<dyn Session>, String> {
+        let mut session = self.open(variant, seed, Keep::Everything);
+        travel(&mut *session, goal, variant.scenario().duration, reporter)?;
+        Ok(session)
+    }
+}
+
+/// A change that is about to be made.
+pub(super) struct Branching {
+    parent: usize,
+    variant: Variant,
+    change: Change,
+    seed: u64,
+    same_time: Goal,
+}
+
+impl Branching {
+    pub(super) fn new(lab: &Lab, parent: usize, change: Change) -> Self {
+        Self {
+            parent,
+            variant: lab.branches.all[parent].variant.clone(),
+            change,
+            seed: lab.view.seed,
+            same_time: lab.same_time(),
+        }
+    }
+
+    /// Edits the scenario and replays it up to where `session` stands.
+    pub(super) fn run(
+        self,
+        opener: &Opener,
+        session: &dyn Session,
+        reporter: &Reporter,
+    ) -> Result<Message, String> {
+        let applied = self.variant.apply(&self.change, session)?;
+        let goal = applied.at.map_or(self.same_time, Goal::Time);
+        let replayed = opener.replay(&applied.variant, self.seed, goal, reporter)?;
+        let moment = |run: &dyn Session| Moment {
+            at: run.now(),
+            step: run.position(),
+        };
+        let origin = Origin {
+            parent: self.parent,
+            change: self.change,
+            description: applied.description,
+            fork: applied.at.map(|_| Fork {
+                before: moment(session),
+                after: moment(&*replayed),
+            }),
+        };
+        let branch = Box::new(Branch::new(applied.variant, Some(origin)));
+        let reply = Reply::Branched(branch, plain_view(&*replayed));
+        Ok(Message::Replaced(replayed, reply))
+    }
+}
+
+/// Moves a session to a goal. A long way forward is taken in slices, and fails if the task is stopped.
+pub(super) fn travel(
+    session: &mut dyn Session,
+    goal: Goal,
+    duration: Span,
+    reporter: &Reporter,
+) -> Result<(), String> {
+    while !session.is_over() && is_far_ahead(session, goal, duration) {
+        match goal {
+            Goal::Time(_) => session.run_until(session.now() + time_slice(duration)),
+            Goal::Event(_) => session.seek_event(EventId(session.event_count() + SLICE_STEPS)),
+            _ => session.seek(session.position() + SLICE_STEPS),
+        }
+        if !reporter.progress(progress(session, duration)) {
+            return Err("Stopped.".to_owned());
+        }
+    }
+    jump(session, goal);
+    Ok(())
+}
+
+/// Moves a session to a goal in one go.
+pub(super) fn jump(session: &mut dyn Session, goal: Goal) {
+    match goal {
+        Goal::Step(step) => session.seek(step),
+        Goal::Time(at) => session.seek_time(at),
+        Goal::Event(event) => session.seek_event(event),
+        Goal::Moment(Moment { at, step }) => {
+            session.seek(step);
+            if at > session.now() {
+                session.run_until(at);
+            }
+        }
+        Goal::End => session.run_to_end(),
+    }
+}
+
+/// Whether a goal lies so few steps ahead that a fork would cost more than taking them. The last step is never cheap, because
+/// the final checks run in it.
+pub(super) fn is_just_ahead(session: &dyn Session, finished: &dyn Session, goal: Goal) -> bool {
+    match goal {
+        Goal::Step(step) => step == session.position() + 1 && step < finished.position(),
+        Goal::Time(at) if (session.now()..finished.now()).contains(&at) => {
+            let limit = EventId(session.event_count() + INLINE_EVENTS_MAX);
+            finished.event_line(limit).is_none_or(|line| line.at > at)
+        }
+        _ => false,
+    }
+}
+
+/// Whether a goal lies more than a slice ahead. It is then quicker to reach from the end, by way of a checkpoint.
+pub(super) fn is_far_ahead(session: &dyn Session, goal: Goal, duration: Span) -> bool {
+    match goal {
+        Goal::Step(step) | Goal::Moment(Moment { step, .. }) => {
+            step > session.position() + SLICE_STEPS
+        }
+        Goal::Time(at) => at > session.now() + time_slice(duration),
+        Goal::Event(event) => event.0 > session.event_count() + SLICE_STEPS,
+        Goal::End => true,
+    }
+}
+
+fn time_slice(duration: Span) -> Span {
+    Span::from_nanos(duration.as_nanos() / 500).max(Span::from_micros(100))
+}
+
+fn progress(session: &dyn Session, duration: Span) -> String {
+    let percent = session.now().as_nanos() / (duration.as_nanos() / 100).max(1);
+    format!("running, {}%", percent.min(99))
+}
+
+/// Runs a fork to its end, unless that takes more than `steps_max`.
+pub(super) fn lookahead(mut session: Box<dyn Session>, duration: Span, steps_max: u64) -> Slices {
+    let limit = session.position().saturating_add(steps_max);
+    Box::new(move |reporter| {
+        session.seek(session.position() + SLICE_STEPS);
+        if !session.is_over() {
+            return reporter.progress(progress(&*session, duration)) && session.position() < limit;
+        }
+        reporter.send(Message::Finished(session.fork(), outcome(&*session)));
+        false
+    })
+}
+
+fn outcome(finished: &dyn Session) -> Outcome {
+    const COLUMNS: u16 = 200;
+    let end = finished.now();
+    let view = finished.view(Window {
+        columns: COLUMNS,
+        ..Window::plain(Instant::ZERO, end)
+    });
+    let has_bar = |column: &u16| {
+        view.lag
+            .iter()
+            .any(|it| it.entries[usize::from(*column)] > Some(0))
+    };
+    let edge = |column: u16| {
+        Instant::from_nanos(end.as_nanos() * u64::from(column.min(COLUMNS)) / u64::from(COLUMNS))
+    };
+    let lagging = (0..COLUMNS)
+        .find(has_bar)
+        .zip((0..COLUMNS).rfind(has_bar))
+        .map(|(first, last)| {
+            let margin = (last - first) / 8 + 1;
+            (edge(first.saturating_sub(margin)), edge(last + 1 + margin))
+        });
+    Outcome {
+        incidents: finished.incidents(),
+        expectations: view.expectations,
+        events: view.events,
+        served: finished
+            .history()
+            .operations()
+            .filter(|it| it.is_ok())
+            .count(),
+        broke_off: finished.measure(&[]).err(),
+        lagging,
+    }
+}
+
+/// A view that is enough to lay out the screen.
+pub(super) fn plain_view(session: &dyn Session) -> Box<View> {
+    Box::new(session.view(Window::plain(session.now(), session.now())))
+}
+
+pub(super) fn answer(session: &dyn Session, query: &Query) -> Reply {
+    let snapshot = Snapshot {
+        digest: session.digest(),
+        diagram: query
+            .diagram
+            .as_ref()
+            .map(|it| session.diagram(it))
+            .unwrap_or_default(),
+        cluster: if query.cluster {
+            session.cluster()
+        } else {
+            Default::default()
+        },
+        operations: query.operations.fetch(session.operation_count(), |index| {
+            session.operation_view(index)
+        }),
+        trace: query.trace.fetch(session.event_count() as usize, |index| {
+            session.event_line(event_at(index))
+        }),
+    };
+    Reply::Viewed(Box::new(session.view(query.window)), Box::new(snapshot))
+}
+
+/// The event on a line of the trace.
+pub(super) fn event_at(index: usize) -> EventId {
+    EventId(index as u64 + 1)
+}

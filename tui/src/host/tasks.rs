@@ -1,0 +1,210 @@
+//! Work that reports its progress and can be stopped, with or without threads.
+
+use std::any::Any;
+use std::collections::VecDeque;
+use std::panic::{self, AssertUnwindSafe};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+
+use seedbed_scenarios::session::Session;
+
+use super::{Job, Platform};
+use crate::model::{Outcome, Progress, Work};
+use crate::update::Reply;
+
+/// What a task sends to the host.
+pub(super) enum Message {
+    /// Something for the model.
+    Reply(Reply),
+    /// The same run at another moment.
+    Moved(Box<dyn Session>),
+    /// Another run, and what to tell the model about it.
+    Replaced(Box<dyn Session>, Reply),
+    /// The run at its end.
+    Finished(Box<dyn Session>, Outcome),
+    /// A scenario file to write, and the digest that it replays to.
+    Save {
+        file: String,
+        text: String,
+        digest: u64,
+    },
+}
+
+/// Does one slice of a task, and returns whether more remain.
+pub(super) type Slices = Box<dyn FnMut(&Reporter) -> bool + Send>;
+
+/// A task's connection to the host.
+#[derive(Clone, Default)]
+pub(super) struct Reporter(Arc<Mutex<Mailbox>>);
+
+#[derive(Default)]
+struct Mailbox {
+    messages: VecDeque<Message>,
+    progress: String,
+    jobs_running: usize,
+    is_stopped: bool,
+    panic: Option<Box<dyn Any + Send>>,
+}
+
+impl Reporter {
+    pub(super) fn send(&self, message: Message) {
+        self.mailbox().messages.push_back(message);
+    }
+
+    /// Says how far the work has come, and returns whether to go on.
+    pub(super) fn progress(&self, text: String) -> bool {
+        let mut mailbox = self.mailbox();
+        mailbox.progress = text;
+        !mailbox.is_stopped
+    }
+
+    /// Whether the host has taken everything that was sent.
+    pub(super) fn is_drained(&self) -> bool {
+        self.mailbox().messages.is_empty()
+    }
+
+    fn mailbox(&self) -> MutexGuard<'_, Mailbox> {
+        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+    }
+
+    fn job(self, mut slices: Slices) -> Job {
+        Box::new(move || {
+            let result = panic::catch_unwind(AssertUnwindSafe(|| slices(&self)));
+            let mut mailbox = self.mailbox();
+            let goes_on = matches!(result, Ok(true)) && !mailbox.is_stopped;
+            mailbox.jobs_running -= usize::from(!goes_on);
+            if let Err(panic) = result {
+                mailbox.panic = Some(panic);
+            }
+            goes_on
+        })
+    }
+}
+
+/// Dropping a task stops it, and nothing that it has sent arrives any more.
+struct Task {
+    work: Work,
+    reporter: Reporter,
+    /// The jobs that no thread has taken.
+    jobs: Vec<Job>,
+}
+
+impl Drop for Task {
+    fn drop(&mut self) {
+        self.reporter.mailbox().is_stopped = true;
+    }
+}
+
+impl Task {
+    fn run_slice(&mut self) -> bool {
+        let has_jobs = !self.jobs.is_empty();
+        self.jobs.retain_mut(|job| job());
+        has_jobs
+    }
+}
+
+/// The work that is under way.
+#[derive(Default)]
+pub(super) struct Tasks(Vec<Task>);
+
+impl Tasks {
+    /// Starts a task of one or more jobs, in place of any other of its kind.
+    pub(super) fn start(&mut self, platform: &dyn Platform, work: Work, jobs: Vec<Slices>) {
+        self.stop(work);
+        let reporter = Reporter::default();
+        reporter.mailbox().jobs_running = jobs.len();
+        reporter.progress("working".to_owned());
+        let jobs = jobs
+            .into_iter()
+            .filter_map(|slices| platform.spawn(reporter.clone().job(slices)))
+            .collect();
+        self.0.push(Task {
+            work,
+            reporter,
+            jobs,
+        });
+    }
+
+    pub(super) fn stop(&mut self, work: Work) {
+        self.0.retain(|task| task.work != work);
+    }
+
+    pub(super) fn has(&self, work: Work) -> bool {
+        self.0.iter().any(|task| task.work == work)
+    }
+
+    /// Finishes a task on this thread. Returns `false` if there is none, or another thread has it.
+    pub(super) fn run_to_end(&mut self, work: Work) -> bool {
+        let Some(task) = self
+            .0
+            .iter_mut()
+            .find(|it| it.work == work && !it.jobs.is_empty())
+        else {
+            return false;
+        };
+        while task.run_slice() {}
+        true
+    }
+
+    /// Does a slice of every job that no thread has, and returns whether there was one.
+    pub(super) fn run_slices(&mut self) -> bool {
+        self.0
+            .iter_mut()
+            .fold(false, |any, task| task.run_slice() | any)
+    }
+
+    /// Takes one message. A task's panic continues here, where the program can restore the terminal.
+    pub(super) fn next_message(&mut self) -> Option<Message> {
+        self.0.retain(|task| {
+            let mut mailbox = task.reporter.mailbox();
+            if let Some(panic) = mailbox.panic.take() {
+                panic::resume_unwind(panic);
+            }
+            mailbox.jobs_running > 0 || !mailbox.messages.is_empty()
+        });
+        self.0
+            .iter()
+            .find_map(|task| task.reporter.mailbox().messages.pop_front())
+    }
+
+    pub(super) fn progress(&self) -> Vec<Progress> {
+        let progress = |task: &Task| Progress {
+            work: task.work,
+            text: task.reporter.mailbox().progress.clone(),
+        };
+        self.0.iter().map(progress).collect()
+    }
+}
+
+/// A job of one slice, whose error is a refusal.
+pub(super) fn once(
+    job: impl FnOnce(&Reporter) -> Result<Message, String> + Send + 'static,
+) -> Slices {
+    let mut job = Some(job);
+    Box::new(move |reporter| {
+        if let Some(job) = job.take() {
+            reporter.send(job(reporter).unwrap_or_else(|why| Message::Reply(Reply::Refused(why))));
+        }
+        false
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::cli::explore::Desktop;
+
+    #[test]
+    #[should_panic = "a bug in a task"]
+    fn a_panic_on_another_thread_reaches_the_host() {
+        let mut tasks = Tasks::default();
+        tasks.start(
+            &Desktop,
+            Work::Command,
+            vec![once(|_| panic!("a bug in a task"))],
+        );
+        while tasks.has(Work::Command) {
+            std::thread::park();
+            tasks.next_message();
+        }
+    }
+}

@@ -1,0 +1,251 @@
+//! The palette and every other menu: a line to type in, a list that it narrows, and a description of the selected item.
+//!
+//! A menu only lists [`Command`]s. One that needs another argument opens the next menu, and Esc returns from that.
+//!
+//! ```text
+//!   : routing ─► cluster.routing ─► leader ─► from the start | from now on
+//! ```
+
+mod changes;
+mod draw;
+mod navigation;
+
+pub use changes::{is_cut, link_faults};
+pub use draw::draw;
+
+use seedbed_sim::{NodeId, Span};
+
+use crate::actions::{self, Action};
+use crate::model::{Command, Lab, Model};
+use crate::text::{Pattern, parse_span};
+
+/// An open menu.
+#[derive(Clone, Debug)]
+pub struct Menu {
+    /// What it is for.
+    pub kind: MenuKind,
+    /// What was typed.
+    pub query: String,
+    /// What matches that.
+    pub items: Vec<Item>,
+    /// The selected item.
+    pub selected: usize,
+    /// Which random variant of the selected fault is proposed.
+    pub variant: u64,
+    /// The menu that led here.
+    pub previous: Option<Box<Menu>>,
+}
+
+/// What a menu is for.
+#[derive(Clone, Debug, PartialEq)]
+pub enum MenuKind {
+    /// Actions, settings and faults.
+    Palette,
+    /// Settings.
+    Settings,
+    /// The values of the setting with this path.
+    Values(String),
+    /// Whether this assignment applies from the start or from now on.
+    When(String),
+    /// Kinds of faults, with this text already typed.
+    Faults(&'static str),
+    /// The links of the selected node, to cut or heal.
+    CutLink,
+    /// The same, to delay.
+    DelayLink,
+    /// What can be done to the link between two nodes.
+    Link(NodeId, NodeId),
+    /// How much delay to add between a node and some others.
+    Delay(NodeId, Vec<NodeId>),
+    /// Messages in flight.
+    Messages,
+    /// What becomes of the message with this index.
+    Fate(usize),
+    /// Clients.
+    Clients,
+    /// What this client asks.
+    Operation(NodeId),
+    /// A time, event, step, seed or bookmark.
+    GoTo,
+    /// The speed of playback.
+    Speed,
+    /// The panels that stay on the screen.
+    Panels,
+    /// The search text of the focused panel.
+    Search,
+    /// The current branch's name.
+    Rename,
+    /// The file to save it as.
+    Save,
+    /// Whether to leave the run.
+    Leave,
+}
+
+/// One line of a menu.
+#[derive(Clone, Debug)]
+pub struct Item {
+    /// Its name.
+    pub title: String,
+    /// A short text beside it: its key, value or meaning.
+    pub note: String,
+    /// Shown below the list while it is selected.
+    pub detail: String,
+    /// What choosing it does.
+    pub command: Command,
+}
+
+impl Item {
+    fn new(title: impl Into<String>, command: Command) -> Self {
+        Self {
+            title: title.into(),
+            note: String::new(),
+            detail: String::new(),
+            command,
+        }
+    }
+
+    fn note(mut self, note: impl Into<String>) -> Self {
+        self.note = note.into();
+        self
+    }
+
+    fn detail(mut self, detail: impl Into<String>) -> Self {
+        self.detail = detail.into();
+        self
+    }
+}
+
+impl Menu {
+    /// Opens a menu.
+    pub fn new(kind: MenuKind, model: &Model) -> Self {
+        let query = match (&kind, &model.lab) {
+            (MenuKind::Faults(typed), _) => (*typed).to_owned(),
+            (MenuKind::Search, Some(lab)) => lab.list(lab.focus).filter.clone(),
+            _ => String::new(),
+        };
+        let mut menu = Self {
+            kind,
+            query,
+            items: Vec::new(),
+            selected: 0,
+            variant: 0,
+            previous: None,
+        };
+        menu.refresh(model);
+        menu
+    }
+
+    /// Lists the items again, after the query or the model has changed.
+    pub fn refresh(&mut self, model: &Model) {
+        let typed = self.query.trim();
+        self.items = match &model.lab {
+            Some(lab) => self.kind.items(model, lab, typed),
+            None => matching(action_items(model), typed),
+        };
+        self.selected = self.selected.min(self.items.len().saturating_sub(1));
+    }
+}
+
+impl MenuKind {
+    fn items(&self, model: &Model, lab: &Lab, typed: &str) -> Vec<Item> {
+        match self {
+            Self::Palette | Self::Settings if typed.contains('=') => {
+                vec![changes::assignment(lab, typed)]
+            }
+            Self::Palette => {
+                let mut items = action_items(model);
+                items.extend(changes::settings(lab));
+                items.extend(changes::fault_kinds());
+                matching(items, typed)
+            }
+            Self::Settings => matching(changes::settings(lab), typed),
+            Self::Values(path) => changes::values(lab, path, typed),
+            Self::When(assignment) => matching(changes::when(lab, assignment), typed),
+            Self::Faults(_) => matching(changes::fault_kinds(), typed),
+            Self::CutLink => matching(changes::links(lab, changes::cut), typed),
+            Self::DelayLink => matching(changes::links(lab, changes::delay), typed),
+            Self::Link(from, to) => {
+                let items = [changes::cut, changes::delay].map(|item| item(lab, *from, &[*to]));
+                matching(items.to_vec(), typed)
+            }
+            Self::Delay(node, others) => changes::delays(*node, others, typed),
+            Self::Messages => matching(changes::messages(lab), typed),
+            Self::Fate(index) => changes::fates(*index, typed),
+            Self::Clients => matching(changes::clients(lab), typed),
+            Self::Operation(client) => changes::operations(lab, *client, typed),
+            Self::GoTo => navigation::destinations(lab, typed),
+            Self::Speed => navigation::speeds(typed),
+            Self::Panels => matching(navigation::panels(model, lab), typed),
+            Self::Search => vec![navigation::search(lab, typed)],
+            Self::Rename => vec![navigation::rename(typed)],
+            Self::Save => vec![navigation::save(lab, typed)],
+            Self::Leave => matching(navigation::leave(lab), typed),
+        }
+    }
+
+    fn title(&self, lab: &Lab) -> String {
+        let node = &lab.selected_node().name;
+        match self {
+            Self::Palette => "Actions, settings and faults".to_owned(),
+            Self::Settings => "Change a setting".to_owned(),
+            Self::Values(path) => format!("{path} · choose or type a value"),
+            Self::When(assignment) => assignment.clone(),
+            Self::Faults(_) => format!("A fault for {node} · ← → vary it"),
+            Self::CutLink => format!("Cut or heal a link of {node}"),
+            Self::DelayLink => format!("Delay a link of {node}"),
+            Self::Link(from, to) => format!("{} ⇄ {}", lab.name(*from), lab.name(*to)),
+            Self::Delay(..) => "Add delay · choose or type a time".to_owned(),
+            Self::Messages => "Messages in flight".to_owned(),
+            Self::Fate(index) => changes::messages(lab)
+                .into_iter()
+                .nth(*index)
+                .map_or_else(String::new, |it| it.title),
+            Self::Clients => "Which client asks?".to_owned(),
+            Self::Operation(client) => {
+                format!("Ask as {} · choose or type an operation", lab.name(*client))
+            }
+            Self::GoTo => "Go to · type a time such as 120ms, or a number".to_owned(),
+            Self::Speed => "Virtual time per second · choose or type a time".to_owned(),
+            Self::Panels => "Panels that stay on the screen".to_owned(),
+            Self::Search => format!("Search {}", lab.focus.panel().title),
+            Self::Rename => "Name this branch".to_owned(),
+            Self::Save => "Save this branch · type a file name".to_owned(),
+            Self::Leave => "Leave this run?".to_owned(),
+        }
+    }
+}
+
+/// The scenario's suggestions, then the actions of the screen.
+fn action_items(model: &Model) -> Vec<Item> {
+    let suggestions = model.card().map_or(&[][..], |card| &card.suggestions);
+    let suggested = (0..=u8::MAX).zip(suggestions).map(|(number, suggestion)| {
+        let action = Action::Suggestion(number);
+        Item::new(
+            format!("Try next: {}", suggestion.title),
+            Command::Do(action),
+        )
+        .note(action.key_name())
+        .detail(suggestion.set.join(", "))
+    });
+    let registered = actions::in_context(model.screen())
+        .filter(|spec| !matches!(spec.action, Action::Palette | Action::Suggestion(_)))
+        .map(|spec| {
+            Item::new(spec.title, Command::Do(spec.action))
+                .note(spec.key_names())
+                .detail(spec.description)
+        });
+    suggested.chain(registered).collect()
+}
+
+fn matching(items: Vec<Item>, typed: &str) -> Vec<Item> {
+    let pattern = Pattern::new(typed);
+    Pattern::best_first(items, |item| pattern.rank(&item.title, &[&item.detail]))
+}
+
+/// A typed time, which may have a space before its unit as it does on the screen. A bare number is milliseconds.
+fn typed_span(typed: &str) -> Option<Span> {
+    let typed = typed.replace(' ', "");
+    parse_span(&typed)
+        .or_else(|_| parse_span(&format!("{typed}ms")))
+        .ok()
+}

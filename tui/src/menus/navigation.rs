@@ -1,0 +1,154 @@
+//! The menus that leave the run as it is: going somewhere, choosing panels, naming, saving and leaving.
+
+use seedbed_sim::{EventId, Instant, Span};
+
+use super::{Item, MenuKind, matching, typed_span};
+use crate::layout;
+use crate::model::{Command, Goal, Lab, Model, SPEEDS};
+use crate::panels::{self, Panel, PanelId};
+use crate::text;
+
+pub(super) fn destinations(lab: &Lab, typed: &str) -> Vec<Item> {
+    let time = |span: Span| {
+        Item::new(
+            format!("Time {span}"),
+            Command::Travel(Goal::Time(Instant::ZERO + span)),
+        )
+    };
+    let digits = typed.trim_start_matches(|c: char| c.is_alphabetic() || "# ".contains(c));
+    if digits.is_empty() {
+        return matching(landmarks(lab), typed);
+    }
+    let mut items: Vec<Item> = typed_span(digits).map(time).into_iter().collect();
+    if let Ok(number) = digits.parse() {
+        items.extend([
+            Item::new(
+                format!("Event {number}"),
+                Command::ShowEvent(EventId(number), String::new()),
+            ),
+            Item::new(
+                format!("Step {number}"),
+                Command::Travel(Goal::Step(number)),
+            ),
+            Item::new(format!("Seed {number}"), Command::Seed(number)),
+        ]);
+    }
+    matching(
+        items,
+        &typed[..typed.len() - digits.len()].replace('#', "event"),
+    )
+}
+
+fn landmarks(lab: &Lab) -> Vec<Item> {
+    let bookmarks = lab.bookmarks.iter().map(|it| {
+        Item::new(
+            format!("Bookmark at {}", it.moment.at),
+            Command::Travel(lab.goal_of(*it)),
+        )
+        .note(format!("step {}", it.moment.step))
+    });
+    let faults = lab.view.faults.iter().map(|it| {
+        Item::new(
+            format!("Fault at {}", it.from),
+            Command::Travel(Goal::Time(it.from)),
+        )
+        .note(&*it.what)
+        .detail(&*it.what)
+    });
+    let ends = [
+        Item::new("Start", Command::Travel(Goal::Step(0))),
+        Item::new("End", Command::Travel(Goal::End)),
+    ];
+    bookmarks.chain(faults).chain(ends).collect()
+}
+
+pub(super) fn speeds(typed: &str) -> Vec<Item> {
+    let item = |span: Span| Item::new(format!("{span} per second"), Command::Speed(span));
+    match typed_span(typed) {
+        Some(Span::ZERO) => Vec::new(),
+        Some(span) => vec![item(span)],
+        None => matching(SPEEDS.map(item).to_vec(), typed),
+    }
+}
+
+pub(super) fn panels(model: &Model, lab: &Lab) -> Vec<Item> {
+    let layout = layout::arrange(model, lab, None);
+    let item = |panel: &Panel| {
+        let is_chosen = model
+            .preferences
+            .panels
+            .iter()
+            .flatten()
+            .any(|it| *it == panel.id);
+        let note = match layout.find(panel.id) {
+            Some(_) => "✓ shown",
+            None if is_chosen => "chosen, but there is no room",
+            None => "",
+        };
+        Item::new(panel.title, Command::TogglePanel(panel.id))
+            .note(note)
+            .detail(panel.about)
+    };
+    panels::of_run(lab).map(item).collect()
+}
+
+pub(super) fn search(lab: &Lab, typed: &str) -> Item {
+    let title = match typed {
+        "" => "Show everything".to_owned(),
+        _ => format!("Show only: {typed}"),
+    };
+    Item::new(title, Command::Search(typed.to_owned())).detail(match lab.focus {
+        PanelId::Diagram => "Type node:NAME, kind:KIND or key:KEY, or just a name.",
+        _ => "Type words that a line must contain.",
+    })
+}
+
+pub(super) fn rename(typed: &str) -> Item {
+    match typed {
+        "" => Item::new("Keep the name", Command::Cancel),
+        _ => Item::new(
+            format!("Call it {typed}"),
+            Command::Rename(typed.to_owned()),
+        ),
+    }
+}
+
+pub(super) fn save(lab: &Lab, typed: &str) -> Item {
+    if let (Some(file), "") = (&lab.branches.current().saved_as, typed) {
+        return Item::new(format!("Already saved as {file}"), Command::Cancel)
+            .detail("Type a name to save another copy.");
+    }
+    let file = match typed {
+        "" => {
+            let scenario = lab
+                .card
+                .name
+                .trim_end_matches(".toml")
+                .rsplit(['/', '\\'])
+                .next()
+                .unwrap_or_default();
+            text::file_stem(&format!("{scenario} {}", lab.branches.current().name)) + ".toml"
+        }
+        _ => format!("{}.toml", typed.trim_end_matches(".toml")),
+    };
+    Item::new(format!("Save as {file}"), Command::Save(file)).detail(format!(
+        "A scenario file with all changes of this branch. At seed {}, it replays this run.",
+        lab.view.seed
+    ))
+}
+
+pub(super) fn leave(lab: &Lab) -> Vec<Item> {
+    let mut items = vec![Item::new("No, stay", Command::Cancel)];
+    let leave = Item::new("Yes, leave", Command::Discard);
+    match lab.branches.unsaved() {
+        0 => items.push(leave),
+        count => items.extend([
+            leave.note(format!(
+                "discards {}",
+                text::counted(count, "branch", "branches")
+            )),
+            Item::new("Save this branch", Command::Menu(MenuKind::Save)),
+        ]),
+    }
+    items
+}

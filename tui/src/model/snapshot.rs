@@ -1,0 +1,166 @@
+//! What the panels ask of the run, and the answer. Only what is on the screen is asked for, so a frame costs the same
+//! however long the run is.
+
+use std::sync::Arc;
+
+use seedbed_scenarios::view::{
+    AnomalyView, ClusterView, DiagramQuery, DiagramView, LogLine, OperationView, Window,
+};
+
+use super::{Lab, Model};
+use crate::layout::{self, GUTTER};
+use crate::panels::{self, PanelId};
+
+/// What the visible panels need.
+#[derive(Clone, Debug, PartialEq)]
+pub struct Query {
+    /// For the view.
+    pub window: Window,
+    /// For the space-time diagram.
+    pub diagram: Option<DiagramQuery>,
+    /// Whether the cluster is shown.
+    pub cluster: bool,
+    /// For the list of operations.
+    pub operations: RowsQuery,
+    /// For the trace.
+    pub trace: RowsQuery,
+}
+
+/// Asks for a screenful of a long list.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct RowsQuery {
+    /// The line that must be included; `None` for the last.
+    pub cursor: Option<usize>,
+    /// How many lines there is room for.
+    pub room: usize,
+    /// The sorted indexes that the list is narrowed to.
+    pub matches: Option<Arc<[usize]>>,
+}
+
+/// A screenful of a long list.
+#[derive(Clone, Debug)]
+pub struct Rows<T> {
+    /// The position of the first item in the list.
+    pub first: usize,
+    /// The length of the list.
+    pub total: usize,
+    /// The items.
+    pub items: Vec<T>,
+}
+
+/// The answer to a [`Query`], besides the view.
+#[derive(Clone, Debug, Default)]
+pub struct Snapshot {
+    /// The digest of the trace so far.
+    pub digest: u64,
+    /// The space-time diagram.
+    pub diagram: DiagramView,
+    /// The picture of the cluster.
+    pub cluster: ClusterView,
+    /// Operations.
+    pub operations: Rows<OperationView>,
+    /// Events.
+    pub trace: Rows<LogLine>,
+}
+
+impl Query {
+    /// What the screen has room for.
+    pub fn of(model: &Model, lab: &Lab) -> Self {
+        let layout = layout::lab(model, lab);
+        let inside = |panel| layout.find(panel).map(layout::inside);
+        let rows = |panel| RowsQuery {
+            cursor: lab.list(panel).cursor,
+            room: inside(panel).map_or(0, |area| usize::from(area.height.saturating_sub(1))),
+            matches: lab.list(panel).matches.clone(),
+        };
+        let (from, to) = lab.chart_period();
+        Self {
+            window: Window {
+                columns: inside(PanelId::Lag)
+                    .map_or(1, |area| area.width.saturating_sub(GUTTER).max(1)),
+                storage: inside(PanelId::Storage)
+                    .map_or([None; 2], |area| panels::stores(lab, area.width)),
+                logs: inside(PanelId::Sections).is_some(),
+                ..Window::plain(from, to)
+            },
+            diagram: inside(PanelId::Diagram).map(|area| DiagramQuery {
+                span: lab.diagram_span,
+                filter: lab.list(PanelId::Diagram).filter.clone(),
+                selected: lab.event,
+                focus: anomaly_in_focus(lab),
+                columns: area.width,
+                rows: area.height,
+                // The first node is selected by default, which is no reason to displace another.
+                node: (lab.node > 0).then(|| lab.selected_node().id),
+            }),
+            cluster: inside(PanelId::Cluster).is_some(),
+            operations: rows(PanelId::Operations),
+            trace: rows(PanelId::Trace),
+        }
+    }
+}
+
+/// The selected anomaly, while the user stands at it or at an event of its explanation.
+fn anomaly_in_focus(lab: &Lab) -> Option<Arc<AnomalyView>> {
+    let incident = lab.incidents().get(lab.incident)?;
+    let is_explained_here = lab
+        .explanation
+        .iter()
+        .filter(|it| it.incident == lab.incident)
+        .any(|it| {
+            let mut statements = it.view.cause.iter().chain(&it.view.story);
+            lab.event.is_some() && statements.any(|statement| statement.event == lab.event)
+        });
+    let is_here = incident.at == lab.view.now;
+    incident
+        .anomaly
+        .clone()
+        .filter(|_| is_here || is_explained_here)
+}
+
+impl RowsQuery {
+    /// Fetches the lines from a list that has `count` items so far.
+    pub fn fetch<T>(&self, count: usize, item: impl Fn(usize) -> Option<T>) -> Rows<T> {
+        let matches = self.matches.as_deref();
+        let total = matches.map_or(count, |it| it.partition_point(|index| *index < count));
+        let first = panels::first_shown(self.cursor.unwrap_or(total), total, self.room);
+        let items = (first..total)
+            .take(self.room)
+            .filter_map(|position| item(matches.map_or(position, |it| it[position])))
+            .collect();
+        Rows {
+            first,
+            total,
+            items,
+        }
+    }
+}
+
+impl<T: Clone> Rows<T> {
+    /// A screenful of a short list, narrowed to `matches`.
+    pub fn of(list: &[T], matches: Vec<usize>, cursor: usize, room: u16) -> Self {
+        let query = RowsQuery {
+            cursor: Some(cursor),
+            room: room.into(),
+            matches: Some(matches.into()),
+        };
+        query.fetch(list.len(), |index| list.get(index).cloned())
+    }
+
+    /// The item at a position of the list, or the last one.
+    pub fn at(&self, cursor: Option<usize>) -> Option<&T> {
+        cursor
+            .and_then(|cursor| self.items.get(cursor.checked_sub(self.first)?))
+            .or(self.items.last())
+    }
+}
+
+impl<T> Default for Rows<T> {
+    fn default() -> Self {
+        Self {
+            first: 0,
+            total: 0,
+            items: Vec::new(),
+        }
+    }
+}

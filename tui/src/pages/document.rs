@@ -1,0 +1,143 @@
+//! Wrapped lines, some of which are links.
+
+use std::ops::Range;
+
+use ratatui::layout::Rect;
+use ratatui::text::Line;
+
+use crate::canvas::{Canvas, Target};
+use crate::model::Command;
+use crate::text;
+use crate::theme::{Theme, Tint};
+
+/// The contents of a page.
+#[derive(Clone, Debug)]
+pub struct Document {
+    /// The title of its frame.
+    pub title: String,
+    /// Its lines.
+    pub lines: Vec<Line<'static>>,
+    /// Its links, from the top.
+    pub links: Vec<Link>,
+    pub(super) width: usize,
+    theme: Theme,
+}
+
+/// Lines that can be opened.
+#[derive(Clone, Debug)]
+pub struct Link {
+    /// Which lines.
+    pub lines: Range<usize>,
+    /// The key that opens it; may be empty.
+    pub key: String,
+    /// What opening it does.
+    pub command: Command,
+}
+
+impl Document {
+    /// An empty document with lines of this width.
+    pub fn new(theme: Theme, width: u16) -> Self {
+        Self {
+            title: String::new(),
+            lines: Vec::new(),
+            links: Vec::new(),
+            width: usize::from(width),
+            theme,
+        }
+    }
+
+    /// Adds one line.
+    pub(super) fn line(&mut self, pieces: &[(&str, Tint)]) {
+        let pieces = pieces
+            .iter()
+            .map(|(text, tint)| ((*text).to_owned(), *tint));
+        self.lines.push(self.theme.line(pieces));
+    }
+
+    pub(super) fn heading(&mut self, heading: &str) {
+        if !self.lines.is_empty() {
+            self.line(&[]);
+        }
+        self.paragraph(heading, Tint::Strong);
+    }
+
+    /// Adds wrapped text.
+    pub fn paragraph(&mut self, paragraph: &str, tint: Tint) {
+        self.hanging(("", tint), paragraph, tint);
+    }
+
+    /// Adds wrapped text to the right of a label.
+    pub(super) fn hanging(&mut self, label: (&str, Tint), paragraph: &str, tint: Tint) {
+        let indent = " ".repeat(text::width(label.0));
+        let mut label = label;
+        for line in text::wrap(paragraph, self.width.saturating_sub(indent.len())) {
+            self.line(&[label, (&line, tint)]);
+            label.0 = &indent;
+        }
+    }
+
+    /// Adds a link that `key` opens.
+    pub(super) fn link(&mut self, key: &str, paragraph: &str, tint: Tint, command: Command) {
+        let start = self.lines.len();
+        self.hanging((&format!("{key:1}  "), Tint::Accent), paragraph, tint);
+        self.link_from(start, key, command);
+    }
+
+    /// Makes a link of the lines from `start` on.
+    pub(super) fn link_from(&mut self, start: usize, key: &str, command: Command) {
+        self.links.push(Link {
+            lines: start..self.lines.len(),
+            key: key.to_owned(),
+            command,
+        });
+    }
+
+    /// The next free digit; empty after 9.
+    pub(super) fn next_digit(&self) -> String {
+        ('1'..='9')
+            .map(String::from)
+            .find(|digit| self.links.iter().all(|link| link.key != *digit))
+            .unwrap_or_default()
+    }
+
+    /// Drops the lines after the first `count`, and marks the cut.
+    pub(super) fn shorten(&mut self, count: usize) {
+        if self.lines.len() > count {
+            self.lines.truncate(count);
+            let ends_in_link = self.links.last().is_some_and(|it| it.lines.end >= count);
+            if let Some(last) = self.lines.last_mut().filter(|_| !ends_in_link) {
+                last.push_span(" …");
+            }
+        }
+    }
+
+    /// The whole document as text.
+    pub fn to_text(&self) -> String {
+        self.lines.iter().map(|line| format!("{line}\n")).collect()
+    }
+
+    /// Draws the lines from `scroll` on, and returns which they were. The marker goes into the column left of `area`.
+    pub fn draw(
+        &self,
+        scroll: usize,
+        selected: Option<usize>,
+        area: Rect,
+        canvas: &mut Canvas<'_>,
+    ) -> Range<usize> {
+        let room = usize::from(area.height);
+        let first = scroll.min(self.lines.len().saturating_sub(room));
+        for (row, (index, line)) in (0..area.height).zip(self.lines.iter().enumerate().skip(first))
+        {
+            canvas.put(area, row, line);
+            let Some(number) = self.links.iter().position(|it| it.lines.contains(&index)) else {
+                continue;
+            };
+            let link = &self.links[number];
+            canvas.on_row(area, row, Target::Command(link.command.clone()));
+            if selected == Some(number) && index == link.lines.start {
+                canvas.glyph(area.x - 1, area.y + row, "►", Tint::Accent);
+            }
+        }
+        first..first + room
+    }
+}

@@ -1,0 +1,135 @@
+//! Pages that lie over the lab: help, a scenario's card, why, an event's causes, branches and a sweep.
+//!
+//! A page is a [`Document`] that is written from the model for each frame, so it fills in as background work reports. Some of
+//! its lines are links. The arrow keys, digits, the mouse and copying work the same way on every page.
+
+mod branches;
+mod card;
+mod document;
+mod help;
+mod sweep;
+mod why;
+
+pub use card::{write as write_card, write_short as write_short_card};
+pub use document::{Document, Link};
+pub use why::explanation_parts;
+
+use ratatui::layout::Rect;
+use seedbed_scenarios::view::CausalityView;
+
+use crate::canvas::Canvas;
+use crate::layout;
+use crate::model::Model;
+
+/// An open page.
+#[derive(Clone, Debug)]
+pub struct Page {
+    /// What it shows.
+    pub kind: PageKind,
+    /// Its first visible line.
+    pub scroll: usize,
+    /// The selected link.
+    pub selected: usize,
+}
+
+/// What a page shows.
+#[derive(Clone, Debug, PartialEq)]
+pub enum PageKind {
+    /// The focused panel's symbols, and all keys.
+    Help,
+    /// What the scenario teaches, suggests and expects.
+    Card,
+    /// Why the selected anomaly happened.
+    Why,
+    /// The causes and effects of an event.
+    Event(CausalityView),
+    /// The branches, and two of them side by side.
+    Branches,
+    /// A sweep of the current branch.
+    Sweep,
+}
+
+/// Prose is hard to read in longer lines.
+const PROSE_WIDTH: u16 = 100;
+const TABLE_WIDTH: u16 = 170;
+
+impl Page {
+    /// A page, at its top.
+    pub fn new(kind: PageKind) -> Self {
+        Self {
+            kind,
+            scroll: 0,
+            selected: 0,
+        }
+    }
+
+    /// Writes the page, and says where its frame stands.
+    pub fn lay_out(&self, model: &Model) -> (Document, Rect) {
+        let body = layout::regions(model).body;
+        let is_table = matches!(self.kind, PageKind::Branches | PageKind::Sweep);
+        let width = if is_table { TABLE_WIDTH } else { PROSE_WIDTH };
+        let mut document = Document::new(model.theme, layout::window(body, width, 0).width - 4);
+        match (&self.kind, &model.lab) {
+            (PageKind::Help, _) => help::write(model, &mut document),
+            (PageKind::Card, _) => card::write(model, &mut document),
+            (PageKind::Event(event), _) => why::write_event(event, &mut document),
+            (PageKind::Why, Some(lab)) => why::write(model, lab, &mut document),
+            (PageKind::Branches, Some(lab)) => branches::write(model, lab, &mut document),
+            (PageKind::Sweep, Some(lab)) => sweep::write(model, lab, &mut document),
+            (_, None) => {}
+        }
+        let frame = if is_table {
+            body
+        } else {
+            layout::window(body, width, document.lines.len() + 2)
+        };
+        (document, frame)
+    }
+
+    /// Selects the neighbouring link if it is in sight, and scrolls otherwise.
+    pub fn shift(&mut self, model: &Model, by: isize) {
+        let (document, frame) = self.lay_out(model);
+        let room = usize::from(layout::inside(frame).height);
+        let is_visible = |scroll: usize, link: usize| {
+            document
+                .links
+                .get(link)
+                .is_some_and(|it| (scroll..scroll + room).contains(&it.lines.start))
+        };
+        let next = self
+            .selected
+            .checked_add_signed(by)
+            .filter(|_| matches!(by, -1 | 1));
+        if let Some(next) = next.filter(|next| is_visible(self.scroll, *next)) {
+            self.selected = next;
+            return;
+        }
+        self.scroll = self
+            .scroll
+            .saturating_add_signed(by)
+            .min(document.lines.len().saturating_sub(room));
+        self.selected = next
+            .into_iter()
+            .chain([self.selected])
+            .chain(0..document.links.len())
+            .find(|link| is_visible(self.scroll, *link))
+            .unwrap_or(self.selected);
+    }
+
+    /// Selects a link and scrolls it into sight.
+    pub fn select(&mut self, model: &Model, link: usize) {
+        let (document, frame) = self.lay_out(model);
+        let line = document.links.get(link).map_or(0, |it| it.lines.start);
+        let room = usize::from(layout::inside(frame).height);
+        self.scroll = crate::panels::first_shown(line, document.lines.len(), room);
+        self.selected = link;
+    }
+
+    /// Draws the page over the body of the screen.
+    pub fn draw(&self, model: &Model, canvas: &mut Canvas<'_>) {
+        let (document, frame) = self.lay_out(model);
+        let area = canvas.window(frame, &document.title);
+        let shown = document.draw(self.scroll, Some(self.selected), area, canvas);
+        canvas.more(area, shown, document.lines.len());
+    }
+}

@@ -1,0 +1,72 @@
+//! The two [`figures`](crate::figures) as panels.
+
+use ratatui::layout::Rect;
+
+use super::{Panel, PanelId};
+use crate::canvas::{Canvas, Target};
+use crate::figures::{Hit, cluster, diagram};
+use crate::menus::MenuKind;
+use crate::model::{Command, Goal, Lab};
+
+pub(super) const DIAGRAM: Panel = Panel {
+    id: PanelId::Diagram,
+    title: "Diagram",
+    about: "A line for each node, with time running to the right. Click an event to see its causes and effects; / filters by node, kind or key.",
+    legend: || diagram::LEGEND.to_vec(),
+    aside: |lab| match (lab.event, lab.diagram_span) {
+        (Some(event), _) => format!("event {event} · E follows it · Esc clears"),
+        (None, Some(_)) => selection(lab) + " · [ ] zoom · a fits",
+        (None, None) => selection(lab) + " · time runs to the right",
+    },
+    line_count: |_, lab, _| lab.view.nodes.len(),
+    draw: |_, lab, area, canvas| {
+        let selected = lab.selected_node().id;
+        let hits = diagram::draw(
+            canvas.theme,
+            &lab.view,
+            &lab.snapshot.diagram,
+            selected,
+            area,
+            canvas.buffer,
+        );
+        add_targets(hits, canvas);
+    },
+};
+
+pub(super) const CLUSTER: Panel = Panel {
+    id: PanelId::Cluster,
+    title: "Cluster",
+    about: "The nodes, their links and the messages on them, as they are now. Click a node to select it, or a link or message to change it.",
+    legend: || cluster::LEGEND.to_vec(),
+    aside: selection,
+    line_count: |_, lab, _| lab.view.nodes.len(),
+    draw: |_, lab, area, canvas| {
+        let selected = lab.selected_node().id;
+        let hits = cluster::draw(
+            canvas.theme,
+            &lab.view,
+            &lab.snapshot.cluster,
+            selected,
+            area,
+            canvas.buffer,
+        );
+        add_targets(hits, canvas);
+    },
+};
+
+fn selection(lab: &Lab) -> String {
+    format!("selected: {}", lab.selected_node().name)
+}
+
+fn add_targets(hits: Vec<(Rect, Hit)>, canvas: &mut Canvas<'_>) {
+    let target = |hit| match hit {
+        Hit::Node(node) => Target::Node(node.index()),
+        Hit::Event(event) => Target::Event(event),
+        Hit::Time(at) => Target::Command(Command::Travel(Goal::Time(at))),
+        Hit::Link(from, to) => Target::Command(Command::Menu(MenuKind::Link(from, to))),
+        Hit::Message(index) => Target::Command(Command::Menu(MenuKind::Fate(index))),
+    };
+    canvas
+        .targets
+        .extend(hits.into_iter().map(|(area, hit)| (area, target(hit))));
+}

@@ -1,0 +1,288 @@
+//! Changing a run: settings, faults, messages and operations; undoing, comparing, sweeping and saving.
+
+use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::nemesis;
+use seedbed_scenarios::session::Keep;
+use seedbed_scenarios::sweep::{self, Outcome, Repeat};
+use seedbed_scenarios::view::NodeState;
+use seedbed_sim::{Seed, Span};
+
+use super::{Driven, LARGE, SMALL};
+use crate::actions::Key;
+
+#[test]
+fn the_suggested_change_cures_the_stale_read_and_looks_like_success() {
+    let mut driven = Driven::new("ddia/5-3", SMALL);
+    driven
+        .shows("! 1 anomaly")
+        .shows("Try next:  A Read from the leader");
+    driven.type_keys("nw").shows("reached");
+    driven
+        .type_keys("A")
+        .shows("✓ no anomalies with “routing = leader”, 1 without");
+    driven
+        .type_keys("G")
+        .hides("✗")
+        .hides("≠")
+        .shows("Try next:  B")
+        .type_keys("i")
+        .hides("✗");
+    driven.type_keys("⎋AA");
+    assert_eq!(
+        driven.lab().branches.all.len(),
+        2,
+        "a repeated change finds its branch"
+    );
+    driven
+        .type_keys("u")
+        .shows("! 1 anomaly")
+        .type_keys("U")
+        .shows("✓ no anomalies");
+}
+
+#[test]
+fn one_suggestion_replaces_another() {
+    let mut driven = Driven::new("ddia/5-3", LARGE);
+    driven
+        .type_keys("AC")
+        .shows("1 change: Wait until all followers");
+    assert_eq!(driven.type_keys("u").lab().branches.current, 0);
+    driven.type_keys("A>jcB").shows("3 changes");
+    driven
+        .type_keys(":link.1=⏎⏎C")
+        .shows("Undo “remove link.1” first");
+}
+
+#[test]
+fn a_cluster_that_answers_nobody_is_no_cure() {
+    Driven::at("ddia/5-3", 5, LARGE)
+        .type_keys("c")
+        .shows("operations served: 0, 3 without");
+}
+
+#[test]
+fn a_typed_number_is_never_taken_for_another() {
+    let mut driven = Driven::at("ddia/5-3", 5, LARGE);
+    driven.type_keys("d⏎50").shows("Add 50 ms").hides("500 ms");
+    driven.type_keys("⎋⎋:speed⏎2⏎").shows("speed 2 ms/s");
+    driven.type_keys("@seed -3").shows("Nothing matches");
+    driven
+        .type_keys("⎋@event 9999⏎")
+        .shows("This run has events 1 to")
+        .shows("5.000 ms of");
+}
+
+#[test]
+fn delivering_the_late_write_brings_along_what_is_ahead_of_it() {
+    let mut driven = Driven::at("ddia/5-3", 15, LARGE);
+    driven
+        .type_keys("Mappend follower-1⏎⏎")
+        .shows("with 1 ahead of it")
+        .shows("✓ no anomalies");
+    driven.type_keys("s").shows("may not be in flight");
+}
+
+#[test]
+fn a_setting_applies_from_the_start_or_forks_here() {
+    let replicas = |driven: &mut Driven| -> Vec<String> {
+        let operations = &driven.type_keys("G").lab().snapshot.operations.items;
+        operations.iter().map(|it| it.replica.clone()).collect()
+    };
+    let mut driven = Driven::at("ddia/5-3", 500, LARGE);
+    driven
+        .type_keys(":routing⏎")
+        .shows("Read from the leader")
+        .type_keys("leader⏎fork⏎");
+    assert_eq!(replicas(&mut driven), ["leader", "follower-1", "leader"]);
+    driven.type_keys("u@500⏎:routing⏎leader⏎⏎");
+    assert_eq!(replicas(&mut driven), ["leader"; 3]);
+}
+
+#[test]
+fn the_palette_finds_a_nodes_engine_and_a_links_delay() {
+    let mut driven = Driven::new("ddia/5-3", LARGE);
+    driven
+        .type_keys(":follower-1 engine⏎lsm⏎")
+        .type_keys(":link leader.follower-1 delay⏎2ms⏎");
+    driven
+        .shows("2 changes")
+        .shows("✓ no anomalies")
+        .type_keys("G8")
+        .shows("follower-1  lsm");
+}
+
+#[test]
+fn a_wrong_value_is_explained_and_can_be_corrected() {
+    let mut driven = Driven::new("ddia/5-3", SMALL);
+    driven
+        .type_keys(":heartbeat=7⏎")
+        .shows("× ")
+        .shows("> heartbeat=7_");
+    assert_eq!(driven.lab().branches.all.len(), 1);
+    driven.type_keys("ms⏎").shows("1 change: heartbeat = 7ms");
+}
+
+#[test]
+fn an_injected_fault_stays_on_the_timeline_and_a_step_back_undoes_it() {
+    let mut driven = Driven::at("ddia/5-3", 300, LARGE);
+    let before = (driven.lab().moment(), driven.digest());
+    assert_eq!(
+        driven.type_keys("jc").node("follower-1").state,
+        NodeState::Down
+    );
+    driven.type_keys("c").shows("already down");
+    driven.type_keys("→←←").shows("Undone: crash follower-1");
+    assert_eq!((driven.lab().moment(), driven.digest()), before);
+    assert!(driven.lab().view.faults.is_empty());
+    assert_eq!(
+        driven.type_keys("U").node("follower-1").state,
+        NodeState::Down
+    );
+    let timeline = driven.type_keys("g5").focused();
+    assert!(
+        timeline.contains("crash follower-1") && timeline.contains("░░░"),
+        "{timeline}"
+    );
+}
+
+#[test]
+fn a_follower_falls_behind_under_each_fault_key_and_catches_up_after_it() {
+    for (begin, end) in [
+        ("c", "r"),
+        ("p", "p"),
+        ("x⏎", "x⏎"),
+        ("xevery⏎", "H"),
+        ("d⏎300ms⏎", "D"),
+    ] {
+        let mut driven = Driven::at("lag/generated-load", 500, LARGE);
+        driven
+            .type_keys("j")
+            .type_keys(begin)
+            .type_keys("@800⏎")
+            .type_keys(end);
+        assert_eq!(driven.active_faults(), [], "{end}");
+        assert_eq!(driven.lab().branches.all.len(), 3, "{begin}");
+        let lag = driven.type_keys("@1500⏎").lab().view.lag[0]
+            .time
+            .iter()
+            .flatten()
+            .max()
+            .copied();
+        assert!(lag > Some(Span::from_millis(200)), "{begin}: {lag:?}");
+        assert!(driven.node("follower-1").lag_entries < Some(5), "{end}");
+    }
+}
+
+#[test]
+fn every_kind_of_fault_can_be_injected_and_healed() {
+    let mut driven = Driven::at("ddia/5-3", 200, SMALL);
+    driven.type_keys("\t");
+    for kind in nemesis::all_kinds() {
+        driven.type_keys("f").type_keys(kind.name).type_keys("→←⏎");
+        let [fault] = &driven.active_faults()[..] else {
+            panic!("{}:\n{}", kind.name, driven.screen());
+        };
+        // Which nodes a shape means is settled when it begins.
+        let settled = (kind.name, fault.name()) == ("partition-shape", "unreachable");
+        assert!(settled || fault.name() == kind.name, "{fault:?}");
+        assert_eq!(driven.type_keys("H").active_faults(), []);
+    }
+    // Clients have nothing on a disk.
+    driven
+        .type_keys("\t\t:bit-rot⏎⏎")
+        .shows("× bit-rot does not apply");
+}
+
+#[test]
+fn a_message_is_delivered_held_or_dropped() {
+    let mut driven = Driven::at("ddia/5-3", 120, LARGE);
+    let written =
+        |driven: &mut Driven, keys: &str| driven.type_keys(keys).node("follower-1").written;
+    let append = "Mappend follower-1⏎";
+    assert_eq!(written(&mut driven, "."), 0);
+    assert_eq!(written(driven.type_keys(append), "deliver⏎."), 1);
+    assert_eq!(
+        written(driven.type_keys("u").type_keys(append), "300ms⏎@400⏎"),
+        0
+    );
+    assert_eq!(written(&mut driven, "@450⏎"), 1);
+    assert_eq!(
+        written(driven.type_keys("u@120⏎").type_keys(append), "drop⏎@150⏎"),
+        0
+    );
+    assert_eq!(written(&mut driven, "u"), 1);
+}
+
+#[test]
+fn a_saved_branch_replays_to_the_same_digest_and_meets_its_expectations() {
+    let mut driven = Driven::new("ddia/5-3", LARGE);
+    driven
+        .type_keys("sA@50⏎x⏎>oput greeting hello there⏎>>oget greeting⏎>")
+        .shows("hello there");
+    driven
+        .type_keys("Mappend⏎drop⏎>:heartbeat=20ms⏎fork⏎")
+        .shows("6 changes");
+    driven.type_keys("Y").shows("needs a file");
+    driven
+        .type_keys("Lrmine⏎")
+        .press(&[Key::Ctrl('s')])
+        .type_keys("⏎")
+        .shows("Saved 5-3-mine.toml");
+    driven.type_keys("GY");
+    let outside = driven.outside.borrow();
+    assert!(
+        outside
+            .clipboard
+            .starts_with("seedbed explore 5-3-mine.toml --seed 2 --at ")
+    );
+    let (file, text) = &outside.files[0];
+    let mut replayed = Variant::parse(file, text)
+        .unwrap()
+        .open(Seed(2), Keep::Digest);
+    replayed.run_to_end();
+    assert_eq!(replayed.digest(), driven.digest());
+    assert!(replayed.report().expectations_hold());
+}
+
+#[test]
+fn any_two_branches_stand_side_by_side() {
+    let mut driven = Driven::at("ddia/5-3", 500, LARGE);
+    driven
+        .type_keys("AcL")
+        .shows("○ routing = leader")
+        .shows("First difference, at 500.000 ms");
+    driven
+        .type_keys("kkc")
+        .shows("○ original")
+        .shows("≠ browser sends get to leader");
+    driven.type_keys("jjj⏎").shows("20.714 ms of 1 s");
+    assert_eq!(driven.type_keys("L1").lab().branches.current, 0);
+}
+
+#[test]
+fn a_sweep_counts_as_the_command_does_and_opens_its_shortest_failing_seed() {
+    let mut driven = Driven::new("ddia/5-3", LARGE);
+    driven
+        .type_keys(":link.leader.follower-1.delay=1ms⏎W")
+        .shows("100 of 100 seeds, done");
+    let variant = &driven.lab().branches.current().variant;
+    let failing: Vec<_> = (1..=100)
+        .map(|seed| {
+            sweep::run(
+                seed,
+                &|seed| variant.open(Seed(seed), Keep::Digest),
+                Repeat::Once,
+            )
+            .line
+        })
+        .filter(|line| line.verdicts.iter().any(|(_, it)| *it == Outcome::Violated))
+        .map(|line| (line.events, line.seed))
+        .collect();
+    assert!((20..80).contains(&failing.len()));
+    driven
+        .shows(&format!("at {} of 100 seeds", failing.len()))
+        .type_keys("1")
+        .shows("! 1 anomaly");
+    assert_eq!(driven.lab().view.seed, failing.iter().min().unwrap().1);
+    driven.type_keys("AW").shows("No seed has violated");
+}

@@ -1,0 +1,144 @@
+//! Keys that make a branch or move between branches.
+
+use seedbed_scenarios::experiment::Change;
+use seedbed_scenarios::view::{FaultView, NodeState};
+use seedbed_sim::{Fault, NodeId};
+
+use super::overlays::open_menu;
+use super::{Effect, Reaction, lab};
+use crate::actions::{Action, FaultAction};
+use crate::menus::{MenuKind, is_cut, link_faults};
+use crate::model::{Goal, Lab, Model};
+
+pub(super) fn fault(model: &mut Model, action: FaultAction) -> Reaction {
+    let lab = lab(model)?;
+    let selected = lab.selected_node();
+    let (node, name, is_down) = (
+        selected.id,
+        &selected.name,
+        selected.state == NodeState::Down,
+    );
+    let restart = lift(
+        lab.active_faults()
+            .filter(|it| is_crash_of(&it.fault, node)),
+    );
+    let change = match action {
+        FaultAction::Crash if is_down && restart.is_some() => {
+            return Err(format!("{name} is already down."));
+        }
+        FaultAction::Crash => Change::Inject(vec![Fault::Crash { node }]),
+        // A node that stopped itself is down without a fault. Crashing it makes one that can be lifted.
+        FaultAction::Restart if is_down => restart.ok_or(format!(
+            "{name} stopped itself. Press c, then r, to restart it."
+        ))?,
+        FaultAction::Restart => restart.ok_or(format!("{name} is not down."))?,
+        FaultAction::Pause => {
+            let pause = Fault::Pause { node };
+            lift(lab.active_faults().filter(|it| it.fault == pause))
+                .unwrap_or(Change::Inject(vec![pause]))
+        }
+        FaultAction::ClearDelay => {
+            let everyone: Vec<NodeId> = lab.view.nodes.iter().map(|it| it.id).collect();
+            lift(link_faults(lab, node, &everyone).filter(|it| !is_cut(it)))
+                .ok_or(format!("No delay was added to the links of {name}."))?
+        }
+        FaultAction::HealAll => lift(lab.active_faults()).ok_or("No fault is active.")?,
+        FaultAction::CutLink => return open_menu(model, MenuKind::CutLink),
+        FaultAction::AddDelay => return open_menu(model, MenuKind::DelayLink),
+        FaultAction::Choose => return open_menu(model, MenuKind::Faults("")),
+    };
+    Ok(vec![Effect::Change(lab.branches.current, change)])
+}
+
+fn lift<'a>(faults: impl Iterator<Item = &'a FaultView>) -> Option<Change> {
+    let ids: Vec<_> = faults.filter_map(|fault| fault.id).collect();
+    (!ids.is_empty()).then_some(Change::Lift(ids))
+}
+
+fn is_crash_of(fault: &Fault, wanted: NodeId) -> bool {
+    matches!(fault, Fault::Crash { node } | Fault::CrashAtDiskOperation { node, .. } if *node == wanted)
+}
+
+/// Asks which client only if that is not clear.
+pub(super) fn operation(model: &mut Model) -> Reaction {
+    let lab = lab(model)?;
+    let scenario = lab.branches.current().variant.scenario();
+    let selected = lab.selected_node().id;
+    let menu = match scenario.clients.len() {
+        0 => return Err("This scenario has no client.".to_owned()),
+        1 => MenuKind::Operation(scenario.client_id(0)),
+        _ if scenario.client(selected).is_some() => MenuKind::Operation(selected),
+        _ => MenuKind::Clients,
+    };
+    open_menu(model, menu)
+}
+
+/// Suggestions are alternatives, so one replaces another that was the last change.
+pub(super) fn suggestion(model: &Model, number: u8) -> Reaction {
+    let card = model.card().ok_or("Select a scenario first.")?;
+    let suggestion = card
+        .suggestions
+        .get(usize::from(number))
+        .ok_or("The scenario has no such suggestion.")?;
+    let Some(lab) = &model.lab else {
+        return Ok(vec![
+            Effect::Open(card.name.clone()),
+            Effect::AfterLookahead(Action::Suggestion(number)),
+        ]);
+    };
+    let mut changes = lab.branches.changes(lab.branches.current);
+    let replaced = changes.pop_if(|it| card.suggestion_of(it).is_some());
+    let parent = replaced.map_or(lab.branches.current, |it| it.parent);
+    // Suggestions name tables by their numbers in the original file.
+    let renumbers = |assignment: &String| {
+        assignment
+            .strip_suffix('=')
+            .is_some_and(|path| path.ends_with(|c: char| c.is_ascii_digit()))
+    };
+    if let Some(removal) = changes
+        .iter()
+        .find(|it| matches!(&it.change, Change::Set(set) if set.iter().any(renumbers)))
+    {
+        return Err(format!(
+            "Suggestions need the scenario's own tables. Undo “{}” first.",
+            removal.description
+        ));
+    }
+    Ok(vec![Effect::Change(
+        parent,
+        Change::Set(suggestion.set.clone()),
+    )])
+}
+
+pub(super) fn undo(lab: &Lab) -> Reaction {
+    switch(
+        lab,
+        lab.branches
+            .current()
+            .parent()
+            .ok_or("There is no change to undo.")?,
+    )
+}
+
+pub(super) fn redo(lab: &Lab) -> Reaction {
+    let branch = *lab
+        .branches
+        .undone
+        .last()
+        .ok_or("There is no change to redo.")?;
+    switch(lab, branch)
+}
+
+pub(super) fn switch(lab: &Lab, branch: usize) -> Reaction {
+    // From the moment of a change, go to where it has taken effect.
+    let goal = match lab.branches.all[branch]
+        .origin
+        .as_ref()
+        .and_then(|it| it.fork)
+    {
+        Some(fork) if fork.before == lab.moment() => Goal::Moment(fork.after),
+        _ => lab.same_time(),
+    };
+    let seed = lab.view.seed;
+    Ok(vec![Effect::Load { branch, seed, goal }])
+}

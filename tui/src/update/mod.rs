@@ -1,0 +1,329 @@
+//! How the model changes: an [`Input`] or a [`Reply`] comes in, and [`Effect`]s go out.
+//!
+//! Nothing here touches a terminal, a clock or a session. Keys become actions, and actions, menu items, links and clicks all
+//! become [`Command`]s.
+
+mod changes;
+mod lists;
+mod mouse;
+mod overlays;
+mod panels;
+mod replies;
+mod time;
+
+pub use replies::{Reply, receive};
+
+use std::time::Duration;
+
+use ratatui::layout::Position;
+use seedbed_scenarios::experiment::Change;
+use seedbed_scenarios::nemesis::Kind;
+use seedbed_sim::{EventId, Instant, NodeId};
+
+use crate::actions::{self, Action, Context, Key};
+use crate::layout::SMALLEST;
+use crate::menus::MenuKind;
+use crate::model::{Command, Goal, Lab, Model, Overlay, Parent, Work};
+use crate::pages::PageKind;
+use crate::panels::PanelId;
+use crate::theme::{Theme, Tint};
+use crate::tour;
+
+/// What the user or the clock does.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Input {
+    /// A key was pressed.
+    Key(Key),
+    /// An action was asked for without its key.
+    Do(Action),
+    /// The mouse button went down on a cell.
+    Click(Position),
+    /// The mouse moved to a cell with its button down.
+    Drag(Position),
+    /// The wheel turned over a cell, by this many lines down.
+    Wheel(Position, i32),
+    /// This much real time passed.
+    Tick(Duration),
+}
+
+/// What the interface asks of its host.
+#[derive(Clone, Debug, PartialEq)]
+pub enum Effect {
+    /// Open this scenario of the catalog.
+    Open(String),
+    /// Replay a branch.
+    Load {
+        /// Its index.
+        branch: usize,
+        /// With this seed.
+        seed: u64,
+        /// Up to here.
+        goal: Goal,
+    },
+    /// Make a branch from the one with this index.
+    Change(usize, Change),
+    /// Go to another moment.
+    Travel(Goal),
+    /// Play on up to this instant.
+    Play(Instant),
+    /// Perform this action once the run's outcome is known.
+    AfterLookahead(Action),
+    /// Explain the anomaly with this index.
+    Explain(usize),
+    /// List the causes and effects of an event.
+    Inspect(EventId),
+    /// Compare the current branch with the one with this index.
+    Compare(usize),
+    /// Run the current branch at this many seeds.
+    Sweep(u64),
+    /// Stop some work.
+    Stop(Work),
+    /// Find the lines of a long list that match this text.
+    Search(PanelId, String),
+    /// List the current branch's settings.
+    ListSettings,
+    /// Propose a fault of a kind for a node: the variant with this number.
+    Propose(&'static Kind, NodeId, u64),
+    /// Save the current branch under this name.
+    Save(String),
+    /// Put this text on the clipboard.
+    Copy(String),
+    /// Save a picture of the open page or the focused panel.
+    Picture,
+    /// Let go of the run.
+    Close,
+    /// Leave the program.
+    Quit,
+}
+
+/// Effects, or why the user's wish cannot be met.
+type Reaction = Result<Vec<Effect>, String>;
+
+const NOTHING: Reaction = Ok(Vec::new());
+
+/// Changes the model for an input, and says what to do about it.
+pub fn update(model: &mut Model, input: Input) -> Vec<Effect> {
+    let hit = match input {
+        Input::Click(cell) => mouse::target_at(model, cell),
+        _ => None,
+    };
+    if !matches!(input, Input::Tick(_)) {
+        model.notice = None;
+    }
+    let page_work = overlays::work_of_page(model);
+    let reaction = match input {
+        Input::Key(key) => press(model, key),
+        Input::Do(action) => act(model, action),
+        Input::Click(cell) => mouse::click(model, cell, hit),
+        Input::Drag(cell) => mouse::drag(model, cell),
+        Input::Wheel(cell, lines) => mouse::wheel(model, cell, lines),
+        Input::Tick(passed) => time::tick(model, passed),
+    };
+    let mut effects = reaction.unwrap_or_else(|why| {
+        receive(model, Reply::Refused(why));
+        Vec::new()
+    });
+    if page_work != overlays::work_of_page(model) {
+        effects.splice(..0, page_work.map(Effect::Stop));
+    }
+    effects
+}
+
+fn press(model: &mut Model, key: Key) -> Reaction {
+    let context = model.context();
+    let tour_action = model.tour.and_then(|step| tour::STEPS[step].action);
+    match (actions::lookup(context, key), key) {
+        // Nothing is drawn, so nothing may happen unseen.
+        (action, _) if !model.size.holds(SMALLEST) => Ok(Vec::from_iter(
+            (action == Some(Action::Leave)).then_some(Effect::Quit),
+        )),
+        (Some(action), _) => act(model, action),
+        (None, Key::Char(typed)) if context.takes_text() => {
+            overlays::edit_text(model, &|text| text.push(typed))
+        }
+        // The key that the tour names works even if the user has opened or closed a page.
+        _ if tour_action.is_some_and(|it| it.key_name() == key.to_string()) => {
+            act(model, Action::Confirm)
+        }
+        _ => NOTHING,
+    }
+}
+
+/// Performs an action, and moves the tour on if it waited for that.
+fn act(model: &mut Model, action: Action) -> Reaction {
+    let Some(step) = model.tour.filter(|_| model.context() != Context::Menu) else {
+        return perform(model, action);
+    };
+    let action = match (action, tour::STEPS[step].action) {
+        (Action::Back | Action::Leave, _) | (Action::Confirm, None) => return end_tour(model),
+        (Action::Confirm, Some(awaited)) => awaited,
+        _ => action,
+    };
+    model.tour = tour::step_after(step, action);
+    perform(model, action)
+}
+
+fn end_tour(model: &mut Model) -> Reaction {
+    model.tour = None;
+    model.overlay = None;
+    match model.parent {
+        Parent::Catalog => run(model, Command::Discard),
+        _ => NOTHING,
+    }
+}
+
+fn perform(model: &mut Model, action: Action) -> Reaction {
+    match action {
+        Action::Time(action) => time::act(model, action),
+        Action::Fault(action) => changes::fault(model, action),
+        Action::Panel(action) => panels::act(model, action),
+        Action::Why => overlays::why(model),
+        Action::Event => {
+            let lab = lab(model)?;
+            Ok(vec![Effect::Inspect(
+                lab.event.unwrap_or(EventId(lab.view.events.max(1))),
+            )])
+        }
+        Action::Card if model.card().is_none() => Err("Select a scenario first.".to_owned()),
+        Action::Card => overlays::open_page(model, PageKind::Card),
+        Action::Help => overlays::open_page(model, PageKind::Help),
+        Action::Palette => overlays::open_menu(model, MenuKind::Palette),
+        Action::Setting => overlays::open_menu(model, MenuKind::Settings),
+        Action::Rename => overlays::open_menu(model, MenuKind::Rename),
+        Action::Save => overlays::open_menu(model, MenuKind::Save),
+        Action::Message if lab(model)?.view.in_flight.is_empty() => {
+            Err("No message is in flight.".to_owned())
+        }
+        Action::Message => overlays::open_menu(model, MenuKind::Messages),
+        Action::Operation => changes::operation(model),
+        Action::Suggestion(number) => changes::suggestion(model, number),
+        Action::Undo => changes::undo(lab(model)?),
+        Action::Redo => changes::redo(lab(model)?),
+        Action::Branches => overlays::branches(model),
+        Action::Baseline => overlays::choose_baseline(model),
+        Action::Sweep | Action::MoreSeeds | Action::StopSweep => overlays::sweep(model, action),
+        Action::Follow(digit) => overlays::follow(model, Some(digit)),
+        Action::Move(by) => lists::shift(model, by as isize),
+        Action::Vary(by) => overlays::vary(model, by),
+        Action::Search => lists::begin_search(model),
+        Action::Confirm => lists::confirm(model),
+        Action::Erase => overlays::edit_text(model, &|text| _ = text.pop()),
+        Action::EraseAll => overlays::edit_text(model, &String::clear),
+        Action::Copy => Ok(vec![Effect::Copy(crate::draw::focused_text(model))]),
+        Action::CopyReplay => {
+            let command = lab(model)?
+                .replay_command()
+                .ok_or("This branch needs a file to replay: ctrl-s saves it.")?;
+            Ok(vec![Effect::Copy(command)])
+        }
+        Action::Picture => Ok(vec![Effect::Picture]),
+        Action::NextTheme => {
+            model.theme = Theme::ALL[(model.theme as usize + 1) % Theme::ALL.len()];
+            model.preferences.theme = Some(model.theme);
+            model.notify(Tint::Strong, format!("Theme: {}.", model.theme));
+            NOTHING
+        }
+        Action::Tour => start_tour(model),
+        Action::Back => back(model),
+        Action::Leave if has_changes_to_lose(model) => overlays::open_menu(model, MenuKind::Leave),
+        Action::Leave => run(model, Command::Discard),
+        Action::Quit => Ok(vec![Effect::Quit]),
+    }
+}
+
+/// Runs a command. A menu stays open for those that can still fail, so that the user can correct what they typed.
+fn run(model: &mut Model, command: Command) -> Reaction {
+    let keeps_overlay = matches!(
+        command,
+        Command::Do(_)
+            | Command::Menu(_)
+            | Command::Change(_)
+            | Command::Save(_)
+            | Command::TogglePanel(_)
+            | Command::Inspect(_)
+            | Command::Refuse(_)
+    );
+    if !keeps_overlay {
+        model.overlay = None;
+    }
+    match command {
+        Command::Do(action) => return act(model, action),
+        Command::Menu(kind) => return overlays::open_menu(model, kind),
+        Command::Change(change) => {
+            return Ok(vec![Effect::Change(lab(model)?.branches.current, change)]);
+        }
+        Command::Travel(goal) => return time::travel(lab(model)?, goal),
+        Command::ShowEvent(event, caption) => return time::show_event(model, event, caption),
+        Command::Inspect(event) => return Ok(vec![Effect::Inspect(event)]),
+        Command::Switch(branch) => return changes::switch(lab(model)?, branch),
+        Command::Seed(seed) => return time::reseed(lab(model)?, seed),
+        Command::TogglePanel(panel) => return panels::toggle(model, panel),
+        Command::Save(file) => return Ok(vec![Effect::Save(file)]),
+        Command::Search(filter) => return lists::search(lab(model)?, filter),
+        Command::Refuse(why) => return Err(why),
+        Command::Discard if model.parent == Parent::Catalog && model.lab.is_some() => {
+            model.lab = None;
+            return Ok(vec![Effect::Close]);
+        }
+        Command::Discard => {
+            if model.parent == Parent::Shell {
+                model.lab = None;
+            }
+            return Ok(vec![Effect::Quit]);
+        }
+        Command::Speed(speed) => lab(model)?.speed = speed,
+        Command::Rename(name) => lab(model)?.branches.current_mut().name = name,
+        Command::Cancel => {}
+    }
+    NOTHING
+}
+
+/// Takes back the innermost thing that is open, and asks before it leaves a run.
+fn back(model: &mut Model) -> Reaction {
+    match (model.overlay.take(), &mut model.lab) {
+        (Some(Overlay::Menu(menu)), _) => {
+            model.overlay = menu.previous.map(|it| Overlay::Menu(*it));
+        }
+        (Some(Overlay::Page(_)), _) => {}
+        (None, Some(_)) => {
+            if !panels::step_out(model) {
+                return match model.parent {
+                    Parent::WebPage => Ok(vec![Effect::Quit]),
+                    _ => overlays::open_menu(model, MenuKind::Leave),
+                };
+            }
+        }
+        (None, None) if model.catalog.typing || !model.catalog.filter.is_empty() => {
+            model.catalog.typing = false;
+            return overlays::edit_text(model, &String::clear);
+        }
+        (None, None) => return Ok(vec![Effect::Quit]),
+    }
+    NOTHING
+}
+
+fn start_tour(model: &mut Model) -> Reaction {
+    if has_changes_to_lose(model) {
+        return Err(
+            "The tour opens another run. Save your branches or leave this run first.".to_owned(),
+        );
+    }
+    model.tour = Some(0);
+    model.preferences.tour_seen = true;
+    Ok(vec![Effect::Open(tour::SCENARIO.to_owned())])
+}
+
+fn has_changes_to_lose(model: &Model) -> bool {
+    model.parent != Parent::WebPage
+        && model
+            .lab
+            .as_ref()
+            .is_some_and(|lab| lab.branches.unsaved() > 0)
+}
+
+fn lab(model: &mut Model) -> Result<&mut Lab, String> {
+    model
+        .lab
+        .as_mut()
+        .ok_or_else(|| "Open a scenario first.".to_owned())
+}

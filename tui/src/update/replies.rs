@@ -1,0 +1,247 @@
+//! Taking in what the host reports.
+
+use std::sync::Arc;
+
+use seedbed_scenarios::experiment::{Change, Variant};
+use seedbed_scenarios::nemesis::Kind;
+use seedbed_scenarios::view::{CausalityView, ComparisonView, SettingView, SweepView, View};
+use seedbed_sim::Fault;
+
+use super::{lists, overlays, time};
+use crate::model::{Branch, Command, Explanation, Lab, List, Model, Outcome, Overlay, Snapshot};
+use crate::pages::PageKind;
+use crate::panels::PanelId;
+use crate::text;
+use crate::theme::{self, Tint};
+
+/// The result of an [`Effect`](super::Effect).
+#[derive(Clone, Debug)]
+pub enum Reply {
+    /// A scenario was opened.
+    Opened(Variant, Box<View>),
+    /// The branch with this index was replayed.
+    Loaded(usize, Box<View>),
+    /// A change has made a branch.
+    Branched(Box<Branch>, Box<View>),
+    /// The run as it is now.
+    Viewed(Box<View>, Box<Snapshot>),
+    /// How the run ends.
+    LookedAhead(Outcome),
+    /// A stage of an explanation has finished.
+    Explained(Explanation),
+    /// The causes and effects of an event.
+    Inspected(CausalityView),
+    /// The current branch beside its baseline, which has this many anomalies.
+    Compared(ComparisonView, usize),
+    /// The sweep so far.
+    Swept(SweepView),
+    /// The indexes of the lines of a panel that match a text.
+    Found(PanelId, String, Arc<[usize]>),
+    /// The current branch's settings.
+    Settings(Vec<SettingView>),
+    /// A fault of this kind and its description, if it applies to the selected node.
+    Proposed(&'static Kind, Option<(Fault, String)>),
+    /// The current branch was saved as this file, which replays to this digest.
+    Saved(String, u64),
+    /// Something was done.
+    Done(String),
+    /// Something could not be done.
+    Refused(String),
+}
+
+/// Changes the model for a reply.
+pub fn receive(model: &mut Model, reply: Reply) {
+    match (reply, &mut model.lab) {
+        (Reply::Done(text), _) => model.notify(Tint::Strong, text),
+        (Reply::Refused(why), _) => model.notify(Tint::Doubtful, format!("× {why}")),
+        (Reply::Opened(variant, view), _) => {
+            let mut lab = Lab::new(variant, *view);
+            lab.focus = crate::layout::first_panel(model, &lab);
+            if lab.card.name.starts_with("storage/") {
+                model.notify(
+                    Tint::Accent,
+                    "Press 8 to see the storage engines, and space to play.",
+                );
+            }
+            (model.lab, model.overlay) = (Some(lab), None);
+        }
+        (_, None) => {}
+        (Reply::Loaded(branch, view), Some(lab)) => {
+            let text = loaded(lab, branch, *view);
+            model.notify(Tint::Strong, text);
+        }
+        (Reply::Branched(mut branch, view), Some(lab)) => {
+            if let Some(suggestion) = branch
+                .origin
+                .as_ref()
+                .and_then(|it| lab.card.suggestion_of(it))
+                && (branch.name.len() > suggestion.title.len() || branch.name.contains('.'))
+            {
+                branch.name.clone_from(&suggestion.title);
+            }
+            let text = format!("{}. u undoes it.", branch.name);
+            lab.branches.add(*branch);
+            (lab.settings, lab.sweep) = (None, None);
+            lab.replace_run(*view);
+            model.overlay = None;
+            model.notify(Tint::Strong, text);
+        }
+        (Reply::Viewed(view, snapshot), Some(lab)) => {
+            lab.snapshot = *snapshot;
+            viewed(model, *view);
+        }
+        (Reply::LookedAhead(outcome), Some(lab)) => {
+            // The verdict replaces the notice of the change, unless the user has moved on.
+            if let Some((text, tint)) = looked_ahead(lab, outcome)
+                && model.notice.is_some()
+                && model.overlay.is_none()
+            {
+                model.notify(tint, text);
+            }
+        }
+        (Reply::Explained(explanation), Some(lab)) => lab.explanation = Some(explanation),
+        (Reply::Inspected(causality), Some(lab)) => {
+            lab.playing = false;
+            lab.event = Some(causality.event.event);
+            let link = causality.causes.len();
+            overlays::open_page_at(model, PageKind::Event(causality), link);
+        }
+        (Reply::Compared(comparison, anomalies), Some(lab)) => {
+            lab.comparison = Some(comparison);
+            if let Some(baseline) = lab.branches.baseline {
+                lab.branches.all[baseline].anomalies = Some(anomalies);
+            }
+        }
+        (Reply::Swept(sweep), Some(lab)) => lab.sweep = Some(sweep),
+        (Reply::Found(panel, filter, matches), Some(lab)) => {
+            let count = text::counted(matches.len(), "line matches", "lines match");
+            *lab.list_mut(panel) = List {
+                cursor: None,
+                filter,
+                matches: Some(matches),
+            };
+            if panel == PanelId::Anomalies {
+                lists::select_line(lab, 0);
+            }
+            model.notify(
+                Tint::Strong,
+                format!("{count} in the whole run. Esc shows all again."),
+            );
+        }
+        (Reply::Settings(settings), Some(lab)) => {
+            lab.settings = Some(settings);
+            overlays::refresh_menu(model);
+        }
+        (Reply::Proposed(kind, proposal), Some(_)) => proposed(model, kind, proposal),
+        (Reply::Saved(file, digest), Some(lab)) => {
+            let text = format!(
+                "✓ Saved {file}. Seed {} replays to digest {digest:016x}.",
+                lab.view.seed
+            );
+            lab.branches.current_mut().saved_as = Some(file);
+            model.overlay = None;
+            model.notify(Tint::Good, text);
+        }
+    }
+}
+
+/// Switches to another branch or seed, and says so.
+fn loaded(lab: &mut Lab, branch: usize, view: View) -> String {
+    let branches = &mut lab.branches;
+    let names_a_message = branches
+        .changes(branch)
+        .iter()
+        .any(|it| matches!(it.change, Change::Message { .. }));
+    let text = if view.seed != lab.view.seed && names_a_message {
+        format!(
+            "Seed {}. The message that you changed may not be in flight at this seed.",
+            view.seed
+        )
+    } else if branch == branches.current {
+        format!("Seed {}.", view.seed)
+    } else if branches.current().parent() == Some(branch) {
+        format!("Undone: {}. U redoes it.", branches.current().name)
+    } else {
+        format!("Branch: {}.", branches.all[branch].name)
+    };
+    if view.seed != lab.view.seed {
+        branches.forget_seed();
+    }
+    if branch != branches.current {
+        (lab.settings, lab.sweep) = (None, None);
+    }
+    branches.switch(branch);
+    lab.replace_run(view);
+    text
+}
+
+fn viewed(model: &mut Model, view: View) {
+    let Some(lab) = &mut model.lab else {
+        return;
+    };
+    let before = lab.incidents_passed();
+    lab.view = view;
+    let passed = lab.incidents_passed();
+    // While the user follows the events of an explanation, its anomaly stays selected.
+    let follows_time = passed != before && lab.event.is_none();
+    if follows_time && lab.incidents()[lab.incident].at != lab.view.now {
+        lab.incident = passed.saturating_sub(1);
+    }
+    if let Some(why) = lab.view.ended.as_ref().filter(|_| lab.playing) {
+        let text = format!("The run is over: {why}.");
+        lab.playing = false;
+        model.notify(Tint::Strong, text);
+    } else if follows_time && passed > before {
+        time::announce_incident(model);
+    }
+}
+
+/// Takes in an outcome. For a new branch, returns what the change did.
+fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
+    let count = outcome.incidents.len();
+    lab.branches.current_mut().served = outcome.served;
+    lab.outcome = Some(outcome);
+    lab.incident = lab.incidents_passed().saturating_sub(1);
+    if let Some(why) = lab.breakdown() {
+        return Some((format!("× {why}"), Tint::Bad));
+    }
+    let is_new = lab
+        .branches
+        .current_mut()
+        .anomalies
+        .replace(count)
+        .is_none();
+    let branch = lab.branches.current();
+    let parent = &lab.branches.all[branch.parent()?];
+    let before = parent.anomalies.filter(|_| is_new)?;
+    let (verdict, tint) = theme::verdict(count);
+    let result = format!("{verdict} with “{}”, {before} without", branch.name);
+    // A cluster that answers nobody has no anomalies either.
+    Some(match parent.served.saturating_sub(branch.served) {
+        0 => (format!("{result}. L compares; u undoes."), tint),
+        _ => {
+            let served = format!(
+                "operations served: {}, {} without",
+                branch.served, parent.served
+            );
+            (
+                format!("{result}; {served}. L compares; u undoes."),
+                if count == 0 { Tint::Doubtful } else { tint },
+            )
+        }
+    })
+}
+
+fn proposed(model: &mut Model, kind: &Kind, proposal: Option<(Fault, String)>) {
+    if let Some(Overlay::Menu(menu)) = &mut model.overlay
+        && let Some(item) = menu.items.get_mut(menu.selected)
+    {
+        let refusal = format!("{} does not apply to this node.", kind.name);
+        let (command, what) = match proposal {
+            Some((fault, what)) => (Command::Change(Change::Inject(vec![fault])), what),
+            None => (Command::Refuse(refusal.clone()), refusal),
+        };
+        item.command = command;
+        item.detail = format!("→ {what}\n{}", kind.summary());
+    }
+}

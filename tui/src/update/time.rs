@@ -1,0 +1,213 @@
+//! Going to another moment or seed.
+
+use std::time::Duration;
+
+use seedbed_sim::{EventId, Instant, Span};
+
+use super::overlays::open_menu;
+use super::{Effect, NOTHING, Reaction, lab};
+use crate::actions::{Action, TimeAction};
+use crate::menus::MenuKind;
+use crate::model::{Bookmark, Goal, Lab, Model, SPEEDS};
+use crate::theme::Tint;
+
+/// Time that the program lost beyond this is not made up for.
+const TICK_MAX: Duration = Duration::from_millis(250);
+
+pub(super) fn act(model: &mut Model, action: TimeAction) -> Reaction {
+    use TimeAction as T;
+    let lab = lab(model)?;
+    let (now, step, seed) = (lab.view.now, lab.view.step, lab.view.seed);
+    let goal = match action {
+        T::PlayPause | T::StepForward | T::MillisForward(_) if lab.view.ended.is_some() => {
+            return Err("The run is over: g goes back to its start.".to_owned());
+        }
+        T::StepBack | T::MillisBack(_) | T::ToStart if step == 0 => {
+            return Err("This is the start.".to_owned());
+        }
+        T::NextAnomaly | T::PreviousAnomaly if lab.outcome.is_none() => {
+            return Ok(vec![Effect::AfterLookahead(Action::Time(action))]);
+        }
+        T::PlayPause => {
+            lab.playing = !lab.playing;
+            lab.event = None;
+            return NOTHING;
+        }
+        T::Faster => return set_speed(lab, SPEEDS.into_iter().find(|it| *it > lab.speed)),
+        T::Slower => return set_speed(lab, SPEEDS.into_iter().rfind(|it| *it < lab.speed)),
+        T::Speed => return open_menu(model, MenuKind::Speed),
+        T::GoTo => return open_menu(model, MenuKind::GoTo),
+        T::NextSeed => return reseed(lab, seed.saturating_add(1)),
+        T::PreviousSeed => return reseed(lab, seed.saturating_sub(1)),
+        T::Bookmark => return toggle_bookmark(model),
+        T::StepBack => return step_back(lab),
+        T::StepForward => Goal::Step(step + 1),
+        T::MillisForward(millis) => Goal::Time(now + Span::from_millis(millis.into())),
+        T::MillisBack(millis) => goal_at(now - Span::from_millis(millis.into())),
+        T::ToStart => Goal::Step(0),
+        T::ToEnd => Goal::End,
+        T::NextAnomaly => {
+            match incident_here(lab).map_or(lab.incidents_passed(), |here| here + 1) {
+                _ if lab.incidents().is_empty() => return no_anomalies(model),
+                next if next < lab.incidents().len() => return show_incident(model, next),
+                _ => {
+                    return Err(
+                        "No anomaly lies ahead: N goes back, and s tries the next seed.".to_owned(),
+                    );
+                }
+            }
+        }
+        T::PreviousAnomaly => {
+            let earlier = incident_here(lab).unwrap_or(lab.incidents_passed());
+            return show_incident(
+                model,
+                earlier
+                    .checked_sub(1)
+                    .ok_or("There is no anomaly before this moment.")?,
+            );
+        }
+        T::NextBookmark => {
+            let is_later = |it: &&Bookmark| match lab.goal_of(**it) {
+                Goal::Moment(moment) => moment > lab.moment(),
+                _ => it.moment.at > now,
+            };
+            let next = lab
+                .bookmarks
+                .iter()
+                .find(is_later)
+                .or(lab.bookmarks.first());
+            lab.goal_of(*next.ok_or("There is no bookmark: m sets one.")?)
+        }
+    };
+    travel(lab, goal)
+}
+
+/// The selected anomaly, if it has just happened. Several can share a step, and each gets its turn.
+fn incident_here(lab: &Lab) -> Option<usize> {
+    let has_happened = lab.incident < lab.incidents_passed();
+    (has_happened && lab.incidents()[lab.incident].at >= lab.view.now).then_some(lab.incident)
+}
+
+/// Going to time zero would take the steps of that instant, which is forward from the start.
+pub(super) fn goal_at(at: Instant) -> Goal {
+    if at == Instant::ZERO {
+        Goal::Step(0)
+    } else {
+        Goal::Time(at)
+    }
+}
+
+pub(super) fn travel(lab: &mut Lab, goal: Goal) -> Reaction {
+    lab.playing = false;
+    lab.event = None;
+    Ok(vec![Effect::Travel(goal)])
+}
+
+pub(super) fn show_event(model: &mut Model, event: EventId, caption: String) -> Reaction {
+    let lab = lab(model)?;
+    if let Some(outcome) = lab
+        .outcome
+        .as_ref()
+        .filter(|it| !(1..=it.events).contains(&event.0))
+    {
+        return Err(format!("This run has events 1 to {}.", outcome.events));
+    }
+    lab.playing = false;
+    lab.event = Some(event);
+    if !caption.is_empty() {
+        model.notify(Tint::Strong, caption);
+    }
+    Ok(vec![Effect::Travel(Goal::Event(event))])
+}
+
+pub(super) fn show_incident(model: &mut Model, index: usize) -> Reaction {
+    let lab = lab(model)?;
+    lab.incident = index;
+    let effects = travel(lab, Goal::Event(lab.incidents()[index].event));
+    announce_incident(model);
+    effects
+}
+
+pub(super) fn announce_incident(model: &mut Model) {
+    if let Some(incident) = model
+        .lab
+        .as_ref()
+        .and_then(|lab| lab.incidents().get(lab.incident))
+    {
+        let text = format!("! {} (w asks why): {}", incident.title, incident.summary);
+        model.notify(Tint::Bad, text);
+    }
+}
+
+/// Good news, unless the run broke off before it could show any.
+pub(super) fn no_anomalies(model: &mut Model) -> Reaction {
+    if let Some(why) = lab(model)?.breakdown() {
+        return Err(why);
+    }
+    model.notify(
+        Tint::Good,
+        "✓ This run has no anomalies. W tries many seeds.",
+    );
+    NOTHING
+}
+
+/// Stepping back over a change undoes it.
+fn step_back(lab: &mut Lab) -> Reaction {
+    if let Some(origin) = &lab.branches.current().origin
+        && let Some(fork) = origin.fork.filter(|it| it.after.step == lab.view.step)
+    {
+        lab.playing = false;
+        return Ok(vec![Effect::Load {
+            branch: origin.parent,
+            seed: lab.view.seed,
+            goal: Goal::Moment(fork.before),
+        }]);
+    }
+    travel(lab, Goal::Step(lab.view.step - 1))
+}
+
+pub(super) fn reseed(lab: &Lab, seed: u64) -> Reaction {
+    let (branch, goal) = (lab.branches.current, Goal::Step(0));
+    Ok(vec![Effect::Load { branch, seed, goal }])
+}
+
+fn set_speed(lab: &mut Lab, speed: Option<Span>) -> Reaction {
+    lab.speed = speed.ok_or("For other speeds, type : speed.")?;
+    NOTHING
+}
+
+fn toggle_bookmark(model: &mut Model) -> Reaction {
+    let lab = lab(model)?;
+    let moment = lab.moment();
+    let is_here =
+        |it: &Bookmark| [Goal::Moment(moment), Goal::Time(moment.at)].contains(&lab.goal_of(*it));
+    let text = if let Some(index) = lab.bookmarks.iter().position(is_here) {
+        lab.bookmarks.remove(index);
+        "Bookmark removed."
+    } else {
+        let (branch, seed) = (lab.branches.current, lab.view.seed);
+        let index = lab.bookmarks.partition_point(|it| it.moment < moment);
+        lab.bookmarks.insert(
+            index,
+            Bookmark {
+                moment,
+                branch,
+                seed,
+            },
+        );
+        "Bookmark set: ' returns here, and @ lists all."
+    };
+    model.notify(Tint::Strong, text);
+    NOTHING
+}
+
+pub(super) fn tick(model: &Model, passed: Duration) -> Reaction {
+    let Some(lab) = model.lab.as_ref().filter(|_| model.is_playing()) else {
+        return NOTHING;
+    };
+    let nanos =
+        (u128::from(lab.speed.as_nanos()) * passed.min(TICK_MAX).as_micros()).div_ceil(1_000_000);
+    Ok(vec![Effect::Play(
+        lab.view.now + Span::from_nanos(nanos as u64),
+    )])
+}

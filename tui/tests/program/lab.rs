@@ -1,0 +1,58 @@
+//! `seedbed explore`: in a real terminal, and as plain lines.
+
+use std::io::{self, Write};
+use std::process::Command;
+
+use crate::bench::{Bench, text};
+
+#[test]
+fn the_whole_walk_works_in_a_real_terminal() {
+    if Command::new("tmux").arg("-V").output().is_err() {
+        writeln!(io::stderr(), "skipped: the walk through the lab needs tmux").unwrap();
+        return;
+    }
+    let script = concat!(env!("CARGO_MANIFEST_DIR"), "/../tests/lab-walk.sh");
+    for size in [["120", "40"], ["80", "24"]] {
+        let walk = Command::new("bash")
+            .args([script, env!("CARGO_BIN_EXE_seedbed")])
+            .args(size)
+            .output()
+            .unwrap();
+        assert!(
+            walk.status.success(),
+            "{}{}",
+            text(&walk.stdout),
+            text(&walk.stderr)
+        );
+    }
+}
+
+#[test]
+fn plain_lines_tell_the_story_and_suggest_a_command_that_cures_it() {
+    let bench = Bench::new();
+    let story = bench.prints(&["explore", "ddia/5-3", "--plain"]);
+    assert!(story.is_ascii(), "{story}");
+    insta::assert_snapshot!(story);
+    let command = story
+        .lines()
+        .find_map(|line| line.strip_prefix("Read from the leader: seedbed "))
+        .unwrap();
+    let cured = bench.prints(&command.split(' ').collect::<Vec<_>>()[..]);
+    assert!(
+        cured.contains("No anomalies.") && !cured.contains("Why"),
+        "{cured}"
+    );
+}
+
+#[test]
+fn a_wrong_setting_is_refused_before_the_lab_opens() {
+    let bench = Bench::new();
+    for (setting, told) in [
+        ("rooting=leader", "routing"),
+        ("routing=boss", "any-follower"),
+        ("routing", "="),
+    ] {
+        let refusal = bench.refuses(&["explore", "ddia/5-3", "--set", setting]);
+        assert!(refusal.contains(told), "{refusal}");
+    }
+}
