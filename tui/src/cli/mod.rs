@@ -74,7 +74,11 @@ fn parse_and_perform() -> ExitCode {
 /// An error as the person reads it: mistakes in a file tell their own places, and have colours of ours.
 fn in_words(error: &anyhow::Error) -> String {
     let coloured = io::stderr().is_terminal() && colours_are_wanted();
-    if let Some(mistakes) = error.downcast_ref::<ScenarioErrors>() {
+    let mistakes = match error.downcast_ref() {
+        Some(file::edit::EditError::Invalid(mistakes)) => Some(mistakes),
+        _ => error.downcast_ref::<ScenarioErrors>(),
+    };
+    if let Some(mistakes) = mistakes {
         return if coloured {
             mistakes.coloured()
         } else {

@@ -1,7 +1,7 @@
 //! `seedbed run --set`: runs a scenario with changed settings, and says what the change cured or broke.
 
 use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::file::edit::{self, EditError};
+use seedbed_scenarios::file::edit;
 use seedbed_scenarios::report::{ChangedRun, Report};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
@@ -27,12 +27,7 @@ impl Configured {
         let (scenario, original) = if settings.is_empty() {
             (original, None)
         } else {
-            match edit::apply(&name, &text, &settings) {
-                Ok((_, changed)) => (changed, Some(original)),
-                // These errors print their own positions.
-                Err(EditError::Invalid(errors)) => return Err(errors.into()),
-                Err(other) => return Err(other.into()),
-            }
+            (edit::apply(&name, &text, &settings)?.1, Some(original))
         };
         Ok(Self {
             name,

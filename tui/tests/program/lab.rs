@@ -54,5 +54,6 @@ fn a_wrong_setting_is_refused_before_the_lab_opens() {
     ] {
         let refusal = bench.refuses(&["explore", "ddia/5-3", "--set", setting]);
         assert!(refusal.contains(told), "{refusal}");
+        assert_eq!(refusal.matches("error:").count(), 1, "{refusal}");
     }
 }
