@@ -107,7 +107,7 @@ impl Collector<'_> {
         self.add(
             moment,
             &format!(
-                "{} took over, but {} went on serving clients as leader",
+                "{} took over, but {} went on serving clients",
                 new.leader,
                 label_when_deposed(&old.leader)
             ),

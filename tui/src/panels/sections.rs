@@ -29,6 +29,10 @@ pub(super) const PANEL: Panel = Panel {
     legend: || {
         vec![
             ("1122", "in a log, an entry each, as the digit of its epoch"),
+            (
+                "312",
+                "in a quorum, the replicas in the order in which they answered",
+            ),
             ("▼", "a position worth noting, such as where logs diverge"),
             ("legend", "each section's last line explains its own boxes"),
         ]
