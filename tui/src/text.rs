@@ -71,16 +71,22 @@ pub fn wrap(text: &str, columns: usize) -> Vec<String> {
     let columns = columns.max(1);
     let mut lines = Vec::new();
     for paragraph in text.lines() {
-        let mut line = String::new();
-        for word in paragraph.split_whitespace() {
-            let needed = width(&line) + usize::from(!line.is_empty()) + width(word);
-            if needed > columns && !line.is_empty() {
+        let (mut line, mut taken) = (String::new(), 0);
+        for word in paragraph.split_whitespace().map(visible::line) {
+            let needed = width(&word);
+            if taken + needed > columns && taken > 0 {
                 lines.push(std::mem::take(&mut line));
+                taken = 0;
             }
-            if !line.is_empty() {
+            if taken > 0 {
                 line.push(' ');
             }
-            line.push_str(&fit(word, columns));
+            if needed > columns {
+                line.push_str(&fit(&word, columns));
+            } else {
+                line.push_str(&word);
+            }
+            taken += needed + 1;
         }
         lines.push(line);
     }

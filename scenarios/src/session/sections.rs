@@ -36,7 +36,8 @@ pub(super) fn sections<P: Hosted>(
     let nodes: Vec<NodeTold> = plan.scenario.node_ids().map(node).collect();
     let logs = logs::section(plan, core, cache).into_iter();
     let mut sections: Vec<SectionView> = logs.chain(beside_each_other(&nodes)).collect();
-    if shows_stale_reads(plan) {
+    // Asking the family builds its ring, which is too slow for every frame.
+    if core.stale_reads.is_some() || shows_stale_reads(plan) {
         // Beside how quorums went: what they returned.
         let place = sections.len().min(1);
         sections.splice(

@@ -16,6 +16,8 @@ use crate::storage::Milestones;
 
 /// How many of the latest changes views show.
 const CHANGES_MAX: usize = 4;
+/// How many of a replica's neighbours they name. More fit on no screen.
+const NEIGHBOURS_MAX: usize = 8;
 
 fn section(title: &'static str, summary: String, facts: Vec<Fact>) -> Section {
     Section {
@@ -75,7 +77,15 @@ impl Replica {
                 lacks => format!("{} (lacks {lacks})", name(*id)),
             }
         };
-        let receivers: Vec<String> = self.neighbours.iter().map(receiver).collect();
+        let mut receivers: Vec<String> = self
+            .neighbours
+            .iter()
+            .take(NEIGHBOURS_MAX)
+            .map(receiver)
+            .collect();
+        if let more @ 1.. = self.neighbours.len() - receivers.len() {
+            receivers.push(format!("and {more} more"));
+        }
         let applied: u64 = self.store.seen.iter().map(|(_, count)| count).sum();
         let applied = amount(applied, "change");
         let summary = match receivers.is_empty() {
