@@ -116,7 +116,13 @@ struct Drawing<'a> {
 
 impl Drawing<'_> {
     fn lane(&self, lane: usize) -> f64 {
-        AXIS + 34.0 + lane as f64 * PITCH
+        // Two rows of fault names must fit above the first lane's bars.
+        let names = if self.timeline.faults.len() > 1 {
+            12.0
+        } else {
+            0.0
+        };
+        AXIS + 34.0 + names + lane as f64 * PITCH
     }
 
     fn bottom(&self) -> f64 {
