@@ -4,10 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
 
 use seedbed_scenarios::catalog;
-use seedbed_scenarios::file::model::Scenario;
-use seedbed_scenarios::file::{edit, write};
+use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Injection, Keep, Session};
+use seedbed_scenarios::session::{Injection, Keep, Session};
 use seedbed_scenarios::view::{ExplanationView, IncidentView, LogLine, StatementView};
 use seedbed_sim::{Fault, NodeId, Seed};
 
@@ -38,7 +37,7 @@ const PINNED: &[[&str; 4]] = &[
         "chain/slow-clock",
         "stale read",
         "reader answers",
-        "replica-2 sends",
+        "replica-3 sends",
     ],
     [
         "crash/leader-down",
@@ -72,6 +71,12 @@ const PINNED: &[[&str; 4]] = &[
         "leader crashes",
     ],
     [
+        "leaders/calendar",
+        "undone delete",
+        "laptop gets",
+        "laptop gets",
+    ],
+    [
         "leaders/last-write-wins",
         "lost write",
         "leader-1 gets changes",
@@ -83,6 +88,12 @@ const PINNED: &[[&str; 4]] = &[
         "write conflict",
         "bob answers",
         "replica-2 gets update from bob",
+    ],
+    [
+        "quorum/false-siblings",
+        "sibling explosion",
+        " gets ",
+        " gets ",
     ],
     [
         "quorum/lost-hint",
@@ -99,7 +110,7 @@ const PINNED: &[[&str; 4]] = &[
 ];
 
 struct Case {
-    scenario: Scenario,
+    variant: Variant,
     run: Box<dyn Session>,
     incidents: Vec<Arc<IncidentView>>,
 }
@@ -107,25 +118,30 @@ struct Case {
 impl Case {
     fn new(name: &str, assignments: &[&str]) -> Self {
         let assignments: Vec<String> = assignments.iter().map(ToString::to_string).collect();
-        let (_, scenario) =
-            edit::apply(name, catalog::find(name).unwrap().text, &assignments).unwrap();
-        let mut run = session::open(name, scenario.clone(), SEED, Keep::Everything);
+        let variant = Variant::parse(name, catalog::find(name).unwrap().text).unwrap();
+        let variant = variant.with_settings(&assignments).unwrap();
+        let mut run = variant.open(SEED, Keep::Everything);
         run.run_to_end();
         Self {
             incidents: run.incidents(),
-            scenario,
+            variant,
             run,
         }
     }
 
     fn trace(&self, incident: &IncidentView) -> ExplanationView {
-        why::trace(&self.scenario, &*self.run, incident)
+        why::trace(self.variant.scenario(), &*self.run, incident)
+    }
+
+    fn first_cause(&self, title: &str) -> String {
+        let incident = self.incidents.iter().find(|it| it.title == title);
+        self.trace(incident.expect(title)).cause.remove(0).text
     }
 
     fn confirmed(&self, incident: &IncidentView) -> ExplanationView {
         let mut explanation = self.trace(incident);
         why::confirm(
-            &self.scenario,
+            &self.variant,
             SEED,
             &*self.run,
             incident,
@@ -153,7 +169,7 @@ impl Case {
         );
         assert!(
             line.node
-                .is_none_or(|node| text.contains(self.scenario.name(node))),
+                .is_none_or(|node| text.contains(self.variant.scenario().name(node))),
             "{text}: {line:?}"
         );
         for (phrase, kind) in [
@@ -276,22 +292,100 @@ fn a_restarted_follower_that_still_has_the_write_in_its_log_does_not_blame_its_d
 }
 
 #[test]
-fn a_suggestion_makes_the_same_change_in_a_rerun_as_in_the_original_file() {
-    for entry in catalog::CATALOG {
-        let scenario = entry.load();
-        for suggestion in &scenario.suggestions {
-            let apply = |text: &str| {
-                edit::apply(entry.name, text, &suggestion.set)
-                    .ok()
-                    .map(|it| it.1)
-            };
-            assert!(
-                apply(entry.text) == apply(&write(&scenario)),
-                "{}: {suggestion:?}",
-                entry.name
-            );
-        }
+fn a_suggestion_counts_the_tables_of_the_file_as_it_was_written() {
+    let case = Case::new(
+        "ddia/5-3",
+        &[
+            "link=",
+            // Writing the scenario out again would merge these two.
+            r#"link+={ from = "leader", to = "follower-2", delay = "5ms" }"#,
+            r#"link+={ from = "follower-2", to = "leader", delay = "5ms" }"#,
+            r#"link+={ between = ["leader", "follower-1"], delay = "200ms" }"#,
+            r#"suggestion=[{ title = "Faster", set = ["link.3.delay=100us"] }]"#,
+        ],
+    );
+    let reruns = case.confirmed(&case.incidents[0]).counterfactuals;
+    let cure = "(\"Faster\"), this read is up to date";
+    assert!(reruns.iter().any(|it| it.text.contains(cure)), "{reruns:?}");
+}
+
+#[test]
+fn a_failed_recovery_is_traced_to_what_outlasted_the_faults() {
+    for (name, assignment, cause) in [
+        (
+            "ddia/5-3",
+            "node.follower-1.apply.delay=60s",
+            "It is set to wait 60 s",
+        ),
+        (
+            "ddia/5-3",
+            "link.1.loss_per_million=990000",
+            "to follower-1 is set to lose 99%",
+        ),
+        (
+            "ddia/5-3",
+            "link.leader.browser.delay=2s",
+            "browser and leader takes about 4 s",
+        ),
+        (
+            "ddia/5-8",
+            r#"fault+={ at = "1601ms", kind = "truncated-file", node = "leader-1", bytes = 14 }"#,
+            "leader-1 had a disk fault, and can no longer read",
+        ),
+    ] {
+        let case = Case::new(name, &[assignment]);
+        let found = case.first_cause("failed recovery");
+        assert!(found.contains(cause), "{assignment}: {found}");
     }
+}
+
+#[test]
+fn replicas_that_had_no_time_to_compare_their_data_have_not_diverged() {
+    let crash = |node| format!(r#"fault+={{ at = "1430m", kind = "crash", node = "{node}" }}"#);
+    let (phone, laptop) = (crash("phone"), crash("laptop"));
+    let cut = r#"fault=[{ at = "0s", kind = "cut", between = ["eu", "us"] }, { at = "2s", kind = "site-down", nodes = ["eu-1", "eu-2", "eu-3", "us-1", "us-2", "us-3"] }]"#;
+    for (name, faults) in [
+        ("leaders/calendar", [&*phone, &*laptop]),
+        ("quorum/two-clusters", [cut, "anti_entropy_every=60s"]),
+    ] {
+        let with = |settle| Case::new(name, &[faults[0], faults[1], settle]);
+        let converges = |case: &Case| {
+            let verdicts = case.run.outcome().verdicts;
+            verdicts
+                .iter()
+                .find(|it| it.check == "convergence")
+                .unwrap()
+                .holds
+        };
+        let hurried = with("settle=10s");
+        assert_eq!(converges(&hurried), None, "{name}");
+        assert!(
+            hurried
+                .first_cause("failed recovery")
+                .contains("`settle` gives them only 10 s")
+        );
+        assert_eq!(converges(&with("settle=30m")), Some(true), "{name}");
+    }
+}
+
+#[test]
+fn an_outage_that_the_client_sits_out_begins_with_its_request() {
+    let pause = r#"fault+={ at = "549ms", until = "750ms", kind = "pause", node = "us-2" }"#;
+    let case = Case::new("quorum/two-clusters", &[pause]);
+    let outage = case
+        .incidents
+        .iter()
+        .find(|it| it.title == "outage")
+        .unwrap();
+    assert_eq!(outage.at.to_string(), "550.000 ms");
+    assert!(
+        outage.summary.ends_with("with 1 operation tried"),
+        "{outage:?}"
+    );
+    assert!(
+        case.first_cause("outage")
+            .starts_with("bob sent the read to us-2, and had to wait")
+    );
 }
 
 #[test]
@@ -328,7 +422,7 @@ fn the_shrunk_run_is_marked_as_a_separate_run() {
     let case = Case::new("ddia/5-3", &[]);
     let mut explanation = ExplanationView::default();
     why::minimise(
-        &case.scenario,
+        &case.variant,
         SEED,
         &*case.run,
         &case.incidents[0],
@@ -357,7 +451,7 @@ fn both_searches_stop_within_their_first_long_run() {
         let (calls, last_runs) = (AtomicU64::new(0), AtomicU64::new(0));
         let mut explanation = traced.clone();
         search(
-            &case.scenario,
+            &case.variant,
             SEED,
             &*case.run,
             incident,

@@ -42,7 +42,13 @@ impl BranchPoint<'_> {
     pub(super) fn lift(self, ids: &[FaultId]) -> Result<Applied, String> {
         let is_chosen = |it: &FaultView| it.active && it.id.is_some_and(|id| ids.contains(&id));
         let chosen = self.view.faults.iter().filter(|it| is_chosen(it));
-        let names: Vec<String> = chosen.map(|it| it.what.clone()).collect();
+        let scenario = self.variant.scenario();
+        let describe = |it: &FaultView| match it.fault {
+            Fault::Crash { node } => format!("restart {}", scenario.name(node)),
+            Fault::Pause { node } => format!("resume {}", scenario.name(node)),
+            _ => format!("end \"{}\"", it.what),
+        };
+        let names: Vec<String> = chosen.map(describe).collect();
         if names.is_empty() {
             return Err("the fault is not active, or ends at this instant".to_owned());
         }
@@ -54,7 +60,7 @@ impl BranchPoint<'_> {
         };
         // A run lists the file's faults first, table by table.
         let mut rest = self.view.faults.as_slice();
-        for (index, timed) in self.variant.scenario().faults.iter().enumerate() {
+        for (index, timed) in scenario.faults.iter().enumerate() {
             let (group, later) = rest.split_at(timed.faults.len());
             rest = later;
             // The table may be a `join`, which has no `until`.
@@ -68,7 +74,7 @@ impl BranchPoint<'_> {
         }
         lift_each(rest);
         let variant = self.variant.edit(&assignments)?.append("change", tables)?;
-        Ok(self.applied(variant, &format!("lift {}", short_list(&names)), None))
+        Ok(self.applied(variant, &short_list(&names), None))
     }
 }
 

@@ -153,17 +153,24 @@ impl Variant {
         }
     }
 
-    fn edit(&self, assignments: &[String]) -> Result<Self, String> {
+    /// Applies assignments, `PATH=VALUE`, from the start of the run.
+    ///
+    /// # Errors
+    /// The same as for [`edit::apply`].
+    pub fn with_settings(&self, assignments: &[String]) -> Result<Self, edit::EditError> {
         if assignments.is_empty() {
             return Ok(self.clone());
         }
-        let (text, scenario) =
-            edit::apply(&self.name, &self.text, assignments).map_err(|it| it.summary())?;
+        let (text, scenario) = edit::apply(&self.name, &self.text, assignments)?;
         Ok(Self {
             name: Arc::clone(&self.name),
             text: text.into(),
             scenario: Arc::new(scenario),
         })
+    }
+
+    fn edit(&self, assignments: &[String]) -> Result<Self, String> {
+        self.with_settings(assignments).map_err(|it| it.summary())
     }
 
     /// Adds tables to the array of tables named `array`.

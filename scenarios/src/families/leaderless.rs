@@ -107,6 +107,11 @@ impl Family for Settings {
         Some(Box::new(move |key| clusters.replicas_of(key.as_bytes())))
     }
 
+    fn repair_round(&self, scenario: &Scenario) -> Option<Span> {
+        let peers = scenario.replicas.len() as u64 - 1;
+        Some(self.anti_entropy_every?.saturating_mul(peers))
+    }
+
     fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {
         declared::read(table, SETTINGS, self);
         if let Some(value) = table.optional("speculative_retry") {

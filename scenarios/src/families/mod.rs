@@ -213,6 +213,11 @@ pub(crate) trait Family {
         None
     }
 
+    /// How long periodic repair takes to compare each replica with its peers; `None` if there is no such repair.
+    fn repair_round(&self, _: &Scenario) -> Option<Span> {
+        None
+    }
+
     /// Whether replicas choose another leader by themselves.
     fn elects(&self) -> bool {
         false

@@ -131,6 +131,10 @@ impl Family for Settings {
         }
     }
 
+    fn repair_round(&self, _: &Scenario) -> Option<Span> {
+        Some(self.report_every)
+    }
+
     fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {
         declared::read(table, SETTINGS, self);
         let leaders = Leaders::new(members);

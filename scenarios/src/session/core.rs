@@ -28,7 +28,7 @@ use super::plan::Plan;
 use super::probe::probe;
 use super::protocol::{Hosted, build_world};
 use super::reigns::{Reigns, Seen};
-use super::rest::busy;
+use super::rest::{busy, unfinished_repair};
 use super::sections::shows_stale_reads;
 use super::storage::judge_bounds;
 use super::vacancies::Vacancies;
@@ -560,7 +560,7 @@ impl<P: Hosted> Core<P> {
         behind.or_else(
             || match (self.lifecycle.open.len(), busy(plan, |id| self.rest(id))) {
                 (0, Some((id, why))) => Some(format!("{} still {why} after {within}", name(id))),
-                (0, None) => None,
+                (0, None) => unfinished_repair(plan, now),
                 (open, _) => Some(format!("{open} operations are still open after {within}")),
             },
         )

@@ -14,7 +14,7 @@ use crate::checkers::Terms;
 use crate::checkers::story::{object, the_update};
 use crate::file::model::Scenario;
 use crate::history::{Function, Operation, Value};
-use crate::measures;
+use crate::measures::{self, Outage};
 use crate::report::roles::label_when_deposed;
 use crate::trace::{TraceEvent, What};
 use crate::view::{AnomalyView, IncidentKind, IncidentView};
@@ -146,7 +146,7 @@ impl Collector<'_> {
             let label = expectation.terms.label(expectation.check);
             for outage in measures::outages(&run.history) {
                 if outage.length() > limit
-                    && let Some(moment) = outage_start(run, outage.from)
+                    && let Some(moment) = outage_start(run, outage)
                 {
                     let incident = self.add(
                         moment,
@@ -190,7 +190,7 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
         ("availability", _) => measures::outages(&run.history)
             .iter()
             .find(|it| it.to == finding.at)
-            .and_then(|it| outage_start(run, it.from))
+            .and_then(|it| outage_start(run, *it))
             .or_else(|| Some(unserved(run, witness().min_by_key(|it| it.id)?)))
             .unwrap_or_else(|| at_reply(IncidentKind::Outage)),
         (check @ ("durability" | "no-duplicated-effect"), Some(last)) => {
@@ -413,11 +413,13 @@ fn sibling_excess(run: &Recording<'_>, key: &str, limit: u64) -> Option<TraceEve
     )
 }
 
-fn outage_start<'a>(run: &'a Recording<'_>, from: Instant) -> Option<Moment<'a>> {
-    let first = run
-        .history
-        .operations()
-        .find(|it| !it.is_ok() && run.reply(it).at >= from)?;
+fn outage_start<'a>(run: &'a Recording<'_>, outage: Outage) -> Option<Moment<'a>> {
+    let Outage { from, to } = outage;
+    let requests = || run.history.operations().filter(|it| it.intended_at <= to);
+    // If no request failed, one was answered only after the outage.
+    let first = requests()
+        .find(|it| !it.is_ok() && run.reply(it).at >= from)
+        .or_else(|| requests().find(|it| run.reply(it).at > from))?;
     let mut moment = unserved(run, first);
     // Others may have been served while this request was already waiting.
     if moment.event.at < from {

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use seedbed_protocols::inspect::Rest;
-use seedbed_sim::NodeId;
+use seedbed_sim::{Instant, NodeId};
 
 use super::plan::Plan;
 
@@ -30,6 +30,15 @@ pub(super) fn busy(
     nodes.find_map(|id| match rest(id)? {
         Rest::Busy(why) => Some((id, why)),
         Rest::Quiet(_) => None,
+    })
+}
+
+/// Why quiet replicas that differ have not diverged for good, if `settle` is too short for a round of periodic repair.
+pub(super) fn unfinished_repair(plan: &Plan, now: Instant) -> Option<String> {
+    let (scenario, settle) = (plan.scenario.configuration_at(now), plan.scenario.settle);
+    let round = scenario.cluster.protocol.family().repair_round(scenario)?;
+    (round > settle).then(|| {
+        format!("the replicas still differ after {settle}, and a round of repair takes {round}")
     })
 }
 

@@ -2,6 +2,7 @@
 
 mod changes;
 mod outcomes;
+mod random;
 mod settings;
 
 use seedbed_scenarios::catalog;

@@ -157,7 +157,7 @@ fn an_explanation_names_the_change_that_caused_the_anomaly() {
     let (scenario, incident) = (variant.scenario(), &run.incidents()[0]);
     let mut explanation = why::trace(scenario, &*run, incident);
     why::confirm(
-        scenario,
+        &variant,
         Seed(1),
         &*run,
         incident,

@@ -283,14 +283,7 @@ fn explain(
             && let Some(stage) = stages.next()
         {
             let progress = |stage: &str, runs| reporter.progress(format!("{stage}, {runs} runs"));
-            stage(
-                variant.scenario(),
-                seed,
-                &*finished,
-                &incident,
-                view,
-                &progress,
-            );
+            stage(&variant, seed, &*finished, &incident, view, &progress);
         }
         let view =
             so_far.get_or_insert_with(|| why::trace(variant.scenario(), &*finished, &incident));

@@ -1,7 +1,7 @@
 //! What differs between a terminal and a web page: threads, files and the clipboard.
 
 use ratatui::buffer::Buffer;
-use seedbed_scenarios::file::Scenario;
+use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::Session;
 use seedbed_scenarios::view::{ExplanationView, IncidentView};
@@ -12,7 +12,7 @@ pub type Job = Box<dyn FnMut() -> bool + Send>;
 
 /// A stage of an explanation that reruns the scenario.
 pub type Stage = fn(
-    &Scenario,
+    &Variant,
     Seed,
     &dyn Session,
     &IncidentView,

@@ -88,7 +88,15 @@ impl<'a> Judge<'a> {
             .failed
             .iter()
             .filter(|it| ended(it) >= outage.from && it.intended_at <= outage.to);
-        let within: Vec<OperationId> = within.map(|it| it.id).collect();
+        let mut within: Vec<OperationId> = within.map(|it| it.id).collect();
+        if within.is_empty() {
+            // The clients sat the outage out.
+            let hung =
+                self.question.history.operations().filter(|it| {
+                    it.is_ok() && it.invoked_at < outage.to && ended(it) > outage.from
+                });
+            within.extend(hung.map(|it| it.id));
+        }
         let reason = format!(
             "From {} to {} no request was served, an outage of {}; the limit is {most}: availability is violated.",
             outage.from,
@@ -96,9 +104,14 @@ impl<'a> Judge<'a> {
             outage.length()
         );
         let summary = format!(
-            "nobody was served for {}, with {} operations tried",
+            "nobody was served for {}, with {} {} tried",
             outage.length(),
-            within.len()
+            within.len(),
+            if within.len() == 1 {
+                "operation"
+            } else {
+                "operations"
+            }
         );
         self.told(&within, outage.from, outage.to, summary, reason)
     }

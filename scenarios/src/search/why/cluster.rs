@@ -1,9 +1,9 @@
 //! Why the cluster had two leaders, diverged, or stopped serving requests.
 
-use seedbed_sim::{Fault, Instant, NodeId};
+use seedbed_sim::NodeId;
 
-use super::narrative::{Narrative, elapsed, time};
-use super::propagation::{Propagation, delivery_behind, is_clock_fault, stops};
+use super::narrative::{Narrative, elapsed};
+use super::propagation::{Propagation, is_clock_fault};
 use crate::checkers::story::{quote_or_nothing, the_update};
 use crate::history::without_padding;
 use crate::session::evidence::{KeyHistory, Succession, shows};
@@ -140,7 +140,7 @@ impl Narrative<'_> {
         let (run, request) = (self.run, self.subject()?);
         self.step_invocation(request);
         self.step_reply(request);
-        let failed = run.reply(request);
+        let reply = run.reply(request);
         let served = run
             .history
             .operations()
@@ -154,30 +154,32 @@ impl Narrative<'_> {
         let events = run.descendants(request);
         if let Some(drop) = events
             .iter()
-            .find(|it| matches!(it.what, What::Drop { from, .. } if from == failed.node))
+            .find(|it| matches!(it.what, What::Drop { from, .. } if from == reply.node))
         {
             self.dropped(request, *drop);
         } else {
             let contacted: Vec<NodeId> = events
                 .iter()
                 .filter_map(|it| match it.what {
-                    What::Send { to, .. } if it.node == failed.node => Some(to),
+                    What::Send { to, .. } if it.node == reply.node => Some(to),
                     _ => None,
                 })
                 .collect();
-            contacted.first()?;
-            self.because(
-                Some(failed),
-                format!(
-                    "{} sent {} to {}, but it had not succeeded after {}.",
-                    self.client(request),
-                    the_update(request),
-                    self.names(&contacted),
-                    elapsed(request.invoked_at, failed.at)
-                ),
+            let (client, what) = (self.client(request), the_update(request));
+            let (names, wait) = (
+                self.names(&contacted),
+                elapsed(request.invoked_at, reply.at),
             );
+            let text = if contacted.is_empty() {
+                format!("{client} could not send {what} to any replica.")
+            } else if request.is_ok() {
+                format!("{client} sent {what} to {names}, and had to wait {wait} for the answer.")
+            } else {
+                format!("{client} sent {what} to {names}, but it had not succeeded after {wait}.")
+            };
+            self.because(Some(reply), text);
         }
-        let end = served.map_or(run.last.at, |it| it.at).max(failed.at);
+        let end = served.map_or(run.last.at, |it| it.at).max(reply.at);
         self.mention_faults(request.invoked_at, end, &|it| !is_clock_fault(&it.fault));
         let reign = run
             .evidence
@@ -198,36 +200,6 @@ impl Narrative<'_> {
             promotion,
             format!("{} becomes leader in epoch {}", reign.leader, reign.epoch),
         );
-        Some(())
-    }
-
-    pub(super) fn failed_recovery(&mut self) -> Option<()> {
-        let run = self.run;
-        let halt = Some(run.event(self.incident.event))
-            .filter(|it| matches!(it.what, What::Halt { .. }))?;
-        let handler = run.event(halt.cause);
-        let trigger = match (handler.what, delivery_behind(run, handler)) {
-            (What::Boot { .. }, _) => " while recovering from its disk".to_owned(),
-            (_, Some(delivery)) => format!(
-                " on a message from {}",
-                self.name(run.event(delivery.cause).node)
-            ),
-            _ => String::new(),
-        };
-        self.because(
-            Some(halt),
-            format!(
-                "{} stopped itself at {}{trigger}, and was down at the end.",
-                self.name(halt.node),
-                time(halt.at)
-            ),
-        );
-        self.because(None, format!("As a result, {}.", self.incident.summary));
-        self.step_from_trace(handler);
-        self.mention_faults(Instant::ZERO, halt.at, &|it| {
-            stops(&it.fault, halt.node)
-                || matches!(&it.fault, Fault::Disk(disk) if disk.node == halt.node)
-        });
         Some(())
     }
 }

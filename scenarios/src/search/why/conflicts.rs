@@ -163,32 +163,35 @@ impl<'a> Narrative<'a> {
             .find(|it| it.handler.event == self.incident.event)?;
         let values = change.after.as_ref()?.as_list()?;
         let writes = self.writes_of(subject, values);
-        let (oldest, newest) = (
-            *writes.iter().min_by_key(|it| it.id)?,
-            *writes.iter().max_by_key(|it| it.id)?,
-        );
+        let newest = *writes.iter().max_by_key(|it| it.id)?;
+        let read_of = |older: &Operation| {
+            run.history.operations().rfind(|it| {
+                it.id < newest.id
+                    && it.session == newest.session
+                    && it.key == newest.key
+                    && shows(it.returned(), older)
+            })
+        };
+        // A sibling that the writer had read should have been replaced, so it explains more than one that is truly concurrent.
+        let older = *writes
+            .iter()
+            .min_by_key(|it| (read_of(it).is_none(), it.id))?;
         let name = self.name(change.handler.node);
         self.because(Some(change.handler), format!(
             "{name} treated {} as concurrent with {}, and kept both. That made {} siblings of {}.",
-            the_update(newest), the_update(oldest), values.len(), object(subject)
+            the_update(newest), the_update(older), values.len(), object(subject)
         ));
         self.step(
             change.handler,
             format!("{name} holds {} siblings", values.len()),
         );
-        self.step_invocation(oldest);
+        self.step_invocation(older);
         self.step_invocation(newest);
-        let read = run.history.operations().rfind(|it| {
-            it.id < newest.id
-                && it.session == newest.session
-                && it.key == newest.key
-                && shows(it.returned(), oldest)
-        });
         let client = self.client(newest);
-        if let Some(read) = read {
+        if let Some(read) = read_of(older) {
             self.because(Some(run.reply(read)), format!("The two were not concurrent: {client} had read the older value before it wrote."));
             self.step_reply(read);
-        } else if oldest.session == newest.session {
+        } else if older.session == newest.session {
             self.because(None, format!("{client} wrote both, one after the other."));
         } else {
             self.because(

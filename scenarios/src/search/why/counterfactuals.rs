@@ -5,8 +5,9 @@ use seedbed_sim::{EventId, Fault, Instant, Kind, MessageName, Seed};
 use super::narrative::{Narrative, plain, time};
 use super::{Progress, investigate};
 use crate::checkers::story::quote_or_nothing;
+use crate::experiment::Variant;
+use crate::file::edit;
 use crate::file::model::{ChangeAction, Scenario};
-use crate::file::{edit, write};
 use crate::history::{History, Operation};
 use crate::nemesis;
 use crate::search::shrink::{delivered_at_once, other_designs};
@@ -47,13 +48,14 @@ struct Runner<'a> {
 
 /// Replaces the counterfactuals of an explanation. If it is stopped, those found so far remain.
 pub fn confirm(
-    scenario: &Scenario,
+    variant: &Variant,
     seed: Seed,
     finished: &dyn Session,
     incident: &IncidentView,
     explanation: &mut ExplanationView,
     progress: Progress<'_>,
 ) {
+    let scenario = variant.scenario();
     let statements = &mut explanation.counterfactuals;
     statements.clear();
     let Some(run) = Recording::new(scenario, finished) else {
@@ -77,7 +79,7 @@ pub fn confirm(
     let narrative = investigate(&run, incident);
     let mut tried = vec![scenario.clone()];
     let mut helpful = Vec::new();
-    for alternatives in candidates(&narrative, seed) {
+    for alternatives in candidates(&narrative, variant, seed) {
         for candidate in alternatives {
             if helpful.contains(&candidate.scenario) {
                 break;
@@ -128,8 +130,7 @@ impl Runner<'_> {
 }
 
 /// The changes to try, most relevant first. Of each inner list, only the first that helps is reported.
-fn candidates(narrative: &Narrative<'_>, seed: Seed) -> Vec<Vec<Candidate>> {
-    let scenario = narrative.run.scenario;
+fn candidates(narrative: &Narrative<'_>, variant: &Variant, seed: Seed) -> Vec<Vec<Candidate>> {
     let mut single: Vec<Candidate> = Vec::new();
     single.extend(
         narrative
@@ -137,10 +138,10 @@ fn candidates(narrative: &Narrative<'_>, seed: Seed) -> Vec<Vec<Candidate>> {
             .and_then(|send| without_delay(narrative, send)),
     );
     single.extend(without_changes(narrative));
-    single.extend(suggested(scenario));
+    single.extend(suggested(variant));
     single.extend(without_faults(narrative, seed));
     let mut all: Vec<Vec<Candidate>> = single.into_iter().map(|it| vec![it]).collect();
-    for values in other_designs(scenario) {
+    for values in other_designs(variant.scenario()) {
         all.push(
             values
                 .into_iter()
@@ -208,13 +209,15 @@ fn without_delay(narrative: &Narrative<'_>, send: TraceEvent) -> Option<Candidat
 }
 
 /// The scenario's suggestions. Some are not meant to help, so only those that do are reported.
-fn suggested(scenario: &Scenario) -> Vec<Candidate> {
-    let text = write(scenario);
-    scenario
+///
+/// They are applied to the file's own text, because a path such as `link.2` counts its tables.
+fn suggested(variant: &Variant) -> Vec<Candidate> {
+    variant
+        .scenario()
         .suggestions
         .iter()
         .filter_map(|suggestion| {
-            let (_, changed) = edit::apply("rerun", &text, &suggestion.set).ok()?;
+            let (_, changed) = edit::apply("rerun", variant.text(), &suggestion.set).ok()?;
             let condition = match suggestion.set.as_slice() {
                 [only] if !only.ends_with('=') && !only.contains(['{', ' ']) => format!(
                     "With {} (\"{}\")",

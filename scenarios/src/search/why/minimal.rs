@@ -4,7 +4,7 @@ use seedbed_sim::Seed;
 
 use super::Progress;
 use super::narrative::plain;
-use crate::file::model::Scenario;
+use crate::experiment::Variant;
 use crate::search::shrink::{Lab, OneByOne, ShrinkError, Shrunk, Size, Watch, shrink};
 use crate::session::{self, Session, checker_name};
 use crate::view::{ExplanationView, IncidentKind, IncidentView};
@@ -30,7 +30,7 @@ impl Watch for Budget<'_> {
 /// Replaces the `minimal` part of an explanation with the smallest run found that violates the incident's guarantee. If it is
 /// stopped, that is the smallest so far, if any.
 pub fn minimise(
-    scenario: &Scenario,
+    variant: &Variant,
     seed: Seed,
     finished: &dyn Session,
     incident: &IncidentView,
@@ -51,7 +51,7 @@ pub fn minimise(
         ));
         return;
     };
-    let mut scenario = scenario.clone();
+    let mut scenario = variant.scenario().clone();
     // The same checker may also be expected with other terms.
     scenario
         .expectations

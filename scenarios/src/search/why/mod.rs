@@ -9,7 +9,8 @@
 //! | [`minimise`] | the smallest run that violates the same guarantee | [shrinking](super::shrink) |
 //!
 //! Most incidents come down to one question: why did this replica not have that update yet? [`propagation`] answers it. [`reads`],
-//! [`writes`], [`conflicts`] and [`cluster`] decide which replica and update to ask about, and [`narrative`] collects the statements.
+//! [`writes`], [`conflicts`] and [`cluster`] decide which replica and update to ask about. [`recovery`] looks for what
+//! outlasted the faults, and [`narrative`] collects the statements.
 //!
 //! # Invariants
 //!
@@ -30,6 +31,7 @@ mod minimal;
 mod narrative;
 mod propagation;
 mod reads;
+mod recovery;
 mod writes;
 
 pub use counterfactuals::confirm;

@@ -431,7 +431,17 @@ impl Narrative<'_> {
                 Fault::ClockDrift { ppm: ..0, .. } | Fault::ClockFreeze { .. }
             ) && it.fault.nodes() == [node]
         });
-        let percent = -(self.run.scenario.clock(node).drift_ppm / 10_000);
+        let active = self
+            .run
+            .faults
+            .iter()
+            .filter(|it| it.from <= to && it.to.is_none_or(|end| to < end));
+        let of_faults = active.filter_map(|it| match it.fault {
+            Fault::ClockDrift { node: struck, ppm } if struck == node => Some(i64::from(ppm)),
+            _ => None,
+        });
+        let own = i64::from(self.run.scenario.clock(node).drift_ppm);
+        let percent = -(own + of_faults.sum::<i64>()) / 10_000;
         if percent > 0 {
             self.because(
                 None,

@@ -1,13 +1,13 @@
 //! Why a read missed an update.
 
-use seedbed_sim::NodeId;
+use seedbed_sim::{EventId, NodeId};
 
 use super::narrative::{Narrative, elapsed, noun};
 use super::propagation::{Deadline, Propagation};
 use crate::checkers::story::{object, quote_or_nothing, the_update};
 use crate::history::Operation;
 use crate::session::evidence::{missed_update, shows};
-use crate::trace::TraceEvent;
+use crate::trace::{TraceEvent, What};
 
 impl Narrative<'_> {
     pub(super) fn stale_read(&mut self) -> Option<()> {
@@ -76,16 +76,55 @@ impl Narrative<'_> {
                 noun(update)
             ),
         );
-        self.not_arrived(
-            &spread,
-            Deadline {
-                event: answer,
-                action: "answered the read",
-            },
-        );
+        let is_cut_off = self.outdated_epoch(update, answer).is_some_and(|entry| {
+            self.mention_obstacles(entry.node, answer.node, entry.at, answer.at)
+        });
+        if !is_cut_off {
+            self.not_arrived(
+                &spread,
+                Deadline {
+                    event: answer,
+                    action: "answered the read",
+                },
+            );
+        }
         self.earlier_read(read, update, &nodes);
         self.mention_slow_clock(answer.node, answer.at, answer.at);
         Some(())
+    }
+
+    /// The replica that answered knew nothing of the epoch in which the update was acknowledged. Returns the handler in which the
+    /// acknowledging replica entered that epoch.
+    fn outdated_epoch(&mut self, update: &Operation, answer: TraceEvent) -> Option<TraceEvent> {
+        let run = self.run;
+        let accepted = run.answer(update).filter(|it| it.event < answer.event)?;
+        let old = run.epoch(answer.node, answer.event)?;
+        let new = run
+            .epoch(accepted.node, accepted.event)
+            .filter(|it| *it > old)?;
+        let handlers: Vec<EventId> = run
+            .between(EventId(1), accepted.event)
+            .filter(|it| it.node == accepted.node && it.took().is_some())
+            .map(|it| it.event)
+            .collect();
+        let index = handlers.partition_point(|it| run.epoch(accepted.node, *it) < Some(new));
+        let entry = run.event(*handlers.get(index)?);
+        let (name, other) = (self.name(answer.node), self.name(accepted.node));
+        self.because(Some(answer), format!(
+            "{name} answered the read while it was still in epoch {old}. {other} had been in epoch {new} for {}, and had acknowledged {} without it.",
+            elapsed(entry.at, answer.at), the_update(update)
+        ));
+        self.step(entry, format!("{other} enters epoch {new}"));
+        // A service that announces an epoch notes its reason.
+        let decision = run
+            .ancestors(entry.event)
+            .skip(1)
+            .take_while(|it| !run.is_replica(it.node))
+            .find(|it| run.outputs(*it).any(|output| output.what == What::Note));
+        if let Some(handler) = decision {
+            self.quote_notes(handler);
+        }
+        Some(entry)
     }
 
     /// Adds the event after which the read had to see the update: an earlier read, or the acknowledgement.

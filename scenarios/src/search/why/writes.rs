@@ -176,6 +176,16 @@ impl<'a> Narrative<'a> {
         }
         let winner = winner?;
         self.step_invocation(winner);
+        if is_older
+            && let (Some(first), Some(second)) =
+                (run.coordination(winner), run.coordination(update))
+            && !run.happens_before(first, second)
+        {
+            self.because(Some(second), format!(
+                "To the replicas, the two updates were concurrent: when {} accepted {}, no message could have told it of {} at {}.",
+                self.name(second.node), noun(update), the_update(winner), self.name(first.node)
+            ));
+        }
         self.compare_clocks(winner, update);
         let sender = sender?;
         if let Some(drop) = spread

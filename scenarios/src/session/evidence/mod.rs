@@ -36,6 +36,8 @@ pub trait Evidence {
     fn finding_count(&self) -> usize;
     /// A replica's log positions, if it is up and has a log.
     fn positions(&self, node: NodeId) -> Option<Positions>;
+    /// The latest epoch that a replica knows, if it is up and its protocol has epochs.
+    fn epoch(&self, node: NodeId) -> Option<u64>;
     /// A hash of a replica's data, if its protocol keeps one.
     fn data_hash(&self, node: NodeId) -> Option<u64>;
     /// A replica's data, read from a copy. `None` if it is down or its disk fails.
@@ -66,6 +68,10 @@ impl<P: Hosted> Evidence for Core<P> {
 
     fn positions(&self, node: NodeId) -> Option<Positions> {
         self.world.process(node)?.positions()
+    }
+
+    fn epoch(&self, node: NodeId) -> Option<u64> {
+        self.world.process(node)?.following()?.epoch
     }
 
     fn data_hash(&self, node: NodeId) -> Option<u64> {
@@ -160,6 +166,27 @@ impl<'a> Recording<'a> {
         std::iter::successors(self.evidence.event(event), |it| {
             self.evidence.event(it.cause)
         })
+    }
+
+    /// Lamport's happens-before: whether a chain of messages leads from one event to another, whatever they contain.
+    pub(crate) fn happens_before(&self, first: TraceEvent, second: TraceEvent) -> bool {
+        let mut reached = vec![None; self.scenario.node_count()];
+        reached[first.node.index()] = Some(first.event);
+        for event in self.between(first.event, second.event) {
+            if let What::Deliver { from, .. } = event.what
+                && reached[from.index()].is_some_and(|since| since <= event.cause)
+            {
+                reached[event.node.index()].get_or_insert(event.event);
+            }
+        }
+        first.event < second.event && reached[second.node.index()].is_some()
+    }
+
+    /// The epoch that a replica knew just after an event.
+    pub(crate) fn epoch(&self, node: NodeId, event: EventId) -> Option<u64> {
+        let mut replay = self.session.fork();
+        replay.seek_event(event);
+        replay.evidence()?.epoch(node)
     }
 
     /// The sends, notes and replies of a handler.

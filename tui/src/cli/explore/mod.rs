@@ -58,12 +58,9 @@ pub(super) fn browse() -> anyhow::Result<()> {
 pub(super) fn explore(argument: &str, seed: u64, options: &Options) -> anyhow::Result<()> {
     let variant = read(argument, seed)?;
     // This reports a wrong setting in full, where the lab has only one line for it.
-    let scenario = match &options.settings[..] {
-        [] => variant.scenario().clone(),
-        settings => file::edit::apply(variant.name(), variant.text(), settings)?.1,
-    };
+    let changed = variant.with_settings(&options.settings)?;
     if options.plain {
-        return plain::print_story(variant.name(), &scenario, &options.settings, seed);
+        return plain::print_story(&changed, &options.settings, seed);
     }
     let (mut host, file) = start(options.theme, Parent::Shell)?;
     host.open(variant, seed, None);

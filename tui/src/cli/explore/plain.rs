@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use seedbed_scenarios::file::Scenario;
+use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::search::why;
-use seedbed_scenarios::session::{self, Keep, Session};
+use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::view::{IncidentView, OperationState, OperationView, View, Window};
 use seedbed_scenarios::visible;
 use seedbed_sim::{Instant, Seed};
@@ -18,12 +18,8 @@ use crate::text;
 const OPERATIONS_MAX: usize = 50;
 const ANOMALIES_MAX: usize = 20;
 
-pub(super) fn print_story(
-    name: &str,
-    scenario: &Scenario,
-    settings: &[String],
-    seed: u64,
-) -> anyhow::Result<()> {
+pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> anyhow::Result<()> {
+    let (name, scenario) = (variant.name(), variant.scenario());
     say(&format!("{name}, seed {seed}: {}", scenario.title))?;
     say(&scenario.teaches.replace('\n', " "))?;
     if !settings.is_empty() {
@@ -32,7 +28,7 @@ pub(super) fn print_story(
     let names: Vec<&str> = scenario.node_ids().map(|id| scenario.name(id)).collect();
     say(&format!("Nodes: {}.", names.join(", ")))?;
 
-    let mut run = session::open(name, scenario.clone(), Seed(seed), Keep::Everything);
+    let mut run = variant.open(Seed(seed), Keep::Everything);
     run.run_to_end();
     let incidents = run.incidents();
     print_timeline(&*run, &incidents)?;
@@ -42,7 +38,7 @@ pub(super) fn print_story(
             .rev()
             .all(|earlier| earlier.title != incident.title)
         {
-            print_explanation(scenario, Seed(seed), &*run, incident)?;
+            print_explanation(variant, Seed(seed), &*run, incident)?;
         }
     }
     if !scenario.suggestions.is_empty() || !scenario.try_next.is_empty() {
@@ -138,17 +134,15 @@ fn operation(operation: &OperationView) -> String {
 }
 
 fn print_explanation(
-    scenario: &Scenario,
+    variant: &Variant,
     seed: Seed,
     run: &dyn Session,
     incident: &IncidentView,
 ) -> anyhow::Result<()> {
     print(&format!("\nWhy: {} at {}.\n", incident.title, incident.at))?;
-    let mut explanation = why::trace(scenario, run, incident);
+    let mut explanation = why::trace(variant.scenario(), run, incident);
     for stage in Desktop.explanation_stages() {
-        stage(scenario, seed, run, incident, &mut explanation, &|_, _| {
-            true
-        });
+        stage(variant, seed, run, incident, &mut explanation, &|_, _| true);
     }
     for (heading, statements) in crate::pages::explanation_parts(&explanation) {
         if !statements.is_empty() {

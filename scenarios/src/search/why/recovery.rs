@@ -1,0 +1,174 @@
+//! Why a cluster did not recover after its faults were lifted. Two things outlast a fault: damage to a disk, and the settings.
+
+use std::cmp::Reverse;
+use std::collections::BTreeSet;
+
+use seedbed_sim::{DiskFaultKind, EventId, Fault, Instant, NodeId, Span};
+
+use super::narrative::{Narrative, elapsed, time};
+use super::propagation::{delivery_behind, stops};
+use crate::trace::{TraceEvent, What};
+
+/// Retransmission hides a smaller loss, so it would be a false lead.
+const HEAVY_LOSS_PERCENT: u32 = 10;
+
+impl Narrative<'_> {
+    pub(super) fn failed_recovery(&mut self) -> Option<()> {
+        let moment = self.run.event(self.incident.event);
+        if matches!(moment.what, What::Halt { .. }) {
+            self.halted(moment);
+            return Some(());
+        }
+        self.unreadable_replica()
+            .or_else(|| self.slow_repair())
+            .or_else(|| self.slow_apply())
+            .or_else(|| self.lossy_link())
+            .or_else(|| self.slow_link())
+            .or_else(|| self.damaged_disk())?;
+        self.because(None, format!("In the end, {}.", self.incident.summary));
+        Some(())
+    }
+
+    fn halted(&mut self, halt: TraceEvent) {
+        let run = self.run;
+        let handler = run.event(halt.cause);
+        let trigger = match (handler.what, delivery_behind(run, handler)) {
+            (What::Boot { .. }, _) => " while recovering from its disk".to_owned(),
+            (_, Some(delivery)) => format!(
+                " on a message from {}",
+                self.name(run.event(delivery.cause).node)
+            ),
+            _ => String::new(),
+        };
+        self.because(
+            Some(halt),
+            format!(
+                "{} stopped itself at {}{trigger}, and was down at the end.",
+                self.name(halt.node),
+                time(halt.at)
+            ),
+        );
+        self.because(None, format!("As a result, {}.", self.incident.summary));
+        self.step_from_trace(handler);
+        self.mention_faults(Instant::ZERO, halt.at, &|it| {
+            stops(&it.fault, halt.node)
+                || matches!(&it.fault, Fault::Disk(disk) if disk.node == halt.node)
+        });
+    }
+
+    fn unreadable_replica(&mut self) -> Option<()> {
+        let run = self.run;
+        let node = run
+            .scenario
+            .node_ids()
+            .find(|id| run.is_replica(*id) && run.evidence.rows(*id).is_none())?;
+        self.mention_damage(node, ", and can no longer read its data")
+    }
+
+    fn damaged_disk(&mut self) -> Option<()> {
+        self.run
+            .scenario
+            .node_ids()
+            .find_map(|node| self.mention_damage(node, ""))
+    }
+
+    fn mention_damage(&mut self, node: NodeId, consequence: &str) -> Option<()> {
+        let run = self.run;
+        let first = run.faults.iter().find(|it| damages(&it.fault, node))?;
+        self.because(
+            Some(run.fault_start(first)),
+            format!(
+                "{} had a disk fault{consequence}. Lifting such a fault does not repair the files.",
+                self.name(node)
+            ),
+        );
+        self.mention_faults(Instant::ZERO, run.last.at, &|it| damages(&it.fault, node));
+        Some(())
+    }
+
+    fn slow_repair(&mut self) -> Option<()> {
+        let run = self.run;
+        let scenario = run.scenario.configuration_at(run.last.at);
+        let round = scenario.cluster.protocol.family().repair_round(scenario)?;
+        // A cluster whose replicas agree ends before its time is up.
+        let is_out_of_time =
+            run.session.now() >= Instant::ZERO + run.scenario.duration + run.scenario.settle;
+        (is_out_of_time && round > run.scenario.settle).then(|| self.because(None, format!(
+            "The replicas need up to {round} to compare their data, but `settle` gives them only {}.", run.scenario.settle
+        )))
+    }
+
+    fn slow_apply(&mut self) -> Option<()> {
+        let run = self.run;
+        let scenario = run.scenario.configuration_at(run.last.at);
+        let text = scenario.node_ids().find_map(|node| {
+            let log = run.evidence.positions(node).filter(|it| it.applied < it.durable)?;
+            let apply = scenario.replica(node)?.apply;
+            let reason = match (apply.delay, apply.takes) {
+                (Span::ZERO, Span::ZERO) => return None,
+                (Span::ZERO, takes) => format!("take {takes} per entry"),
+                (delay, Span::ZERO) => format!("wait {delay} before it applies an entry"),
+                (delay, takes) => format!("wait {delay}, and then to take {takes} per entry"),
+            };
+            Some(format!(
+                "{} had received the log up to entry {}, but had applied only {}. It is set to {reason}.",
+                self.name(node), log.durable, log.applied
+            ))
+        })?;
+        self.because(None, text);
+        Some(())
+    }
+
+    fn lossy_link(&mut self) -> Option<()> {
+        let network = &self.run.scenario.configuration_at(self.run.last.at).network;
+        let (percent, verb, (from, to)) = self
+            .used_links()
+            .into_iter()
+            .flat_map(|ends| {
+                let link = network.between(ends.0, ends.1);
+                [
+                    (link.loss_per_million, "lose"),
+                    (link.impairments.corrupt_per_million, "damage"),
+                ]
+                .map(|(per_million, verb)| (per_million / 10_000, verb, ends))
+            })
+            .min_by_key(|(percent, ..)| Reverse(*percent))?;
+        (percent >= HEAVY_LOSS_PERCENT).then(|| self.because(None, format!(
+            "The link from {} to {} is set to {verb} {percent}% of its messages. Unlike a fault, a setting is never lifted.",
+            self.name(from), self.name(to)
+        )))
+    }
+
+    fn slow_link(&mut self) -> Option<()> {
+        let scenario = self.run.scenario.configuration_at(self.run.last.at);
+        let delay = |from, to| scenario.network.between(from, to).delay.mean();
+        let round_trip = |(a, b): &(NodeId, NodeId)| delay(*a, *b) + delay(*b, *a);
+        let ends = self
+            .used_links()
+            .into_iter()
+            .min_by_key(|it| Reverse(round_trip(it)))?;
+        let timeout = scenario.cluster.client_timeout;
+        (round_trip(&ends) >= timeout).then(|| self.because(None, format!(
+            "A round trip between {} and {} takes about {}, but clients give up after {timeout}.",
+            self.name(ends.0), self.name(ends.1), elapsed(Instant::ZERO, Instant::ZERO + round_trip(&ends))
+        )))
+    }
+
+    /// The sender and the receiver of every message in the run.
+    fn used_links(&self) -> BTreeSet<(NodeId, NodeId)> {
+        let events = self.run.between(EventId(1), self.run.last.event);
+        events
+            .filter_map(|it| match it.what {
+                What::Send { to, .. } => Some((it.node, to)),
+                _ => None,
+            })
+            .collect()
+    }
+}
+
+/// Whether a fault can leave wrong bytes on a node's disk.
+fn damages(fault: &Fault, node: NodeId) -> bool {
+    use DiskFaultKind as K;
+    matches!(fault, Fault::Disk(disk) if disk.node == node && !matches!(disk.kind,
+        K::Full { .. } | K::Slow { .. } | K::Stall { .. } | K::ReadErrors(_) | K::WriteErrors(_)))
+}
