@@ -60,6 +60,12 @@ impl Watch for Nobody {}
 /// So many steps are taken before somebody may end a run.
 const STEPS_AT_ONCE: u64 = 10_000;
 
+/// The most steps that a candidate may take. A simpler file can make a far longer run: a default interval of milliseconds, for
+/// example, in a scenario that lasts a day.
+pub(super) fn steps_max(original_steps: u64) -> u64 {
+    original_steps.saturating_mul(10).max(100_000)
+}
+
 /// Where candidates are run.
 pub struct Lab<'a> {
     open: Open<'a>,
@@ -144,6 +150,8 @@ pub(super) struct Goal<'a> {
     pub(super) lab: &'a Lab<'a>,
     pub(super) seed: Seed,
     pub(super) asked: Asked,
+    /// A candidate is given up after so many steps.
+    pub(super) steps_max: u64,
 }
 
 /// A check, on the terms on which it is asked for.
@@ -173,6 +181,7 @@ impl<'a> Goal<'a> {
             runs: self.lab.runs(),
             seed: self.seed,
             asked: self.asked,
+            steps_max: self.steps_max,
         }
     }
 
@@ -252,10 +261,11 @@ struct Trial<'a> {
     watch: &'a dyn Watch,
     seed: Seed,
     asked: Asked,
+    steps_max: u64,
 }
 
 impl Trial<'_> {
-    /// Whether a candidate violates the check; `None` where somebody ended it before that was known.
+    /// Whether a candidate violates the check; `None` if it was ended or given up before that was known.
     fn violates(&self, scenario: &Scenario, seed: Seed) -> Option<bool> {
         if self.watch.is_enough_after(self.runs) {
             return None;
@@ -267,16 +277,14 @@ impl Trial<'_> {
             verdict_of(&outcome, &self.asked.label()).holds == Some(false)
         };
         if !self.asked.is_online() {
-            advance(run.as_mut(), self.watch, self.runs, &|_| false)?;
+            self.advance(run.as_mut(), &|_| false)?;
             return Some(falls(run.as_ref()));
         }
         // What such a check has seen it does not take back.
         let finding_count = |run: &dyn Session| run.evidence().map(Evidence::finding_count);
         loop {
             let before = finding_count(run.as_ref());
-            advance(run.as_mut(), self.watch, self.runs, &|run| {
-                finding_count(run) != before
-            })?;
+            self.advance(run.as_mut(), &|run| finding_count(run) != before)?;
             // A view of a run that is over tells all that fell, at length.
             if run.is_over() {
                 return Some(finding_count(run.as_ref()) != Some(0) && falls(run.as_ref()));
@@ -289,6 +297,14 @@ impl Trial<'_> {
                 return Some(true);
             }
         }
+    }
+
+    fn advance(&self, run: &mut dyn Session, is_done: &dyn Fn(&dyn Session) -> bool) -> Option<()> {
+        let is_too_long = |run: &dyn Session| run.position() > self.steps_max;
+        advance(run, self.watch, self.runs, &|run| {
+            is_done(run) || is_too_long(run)
+        })?;
+        (!is_too_long(run)).then_some(())
     }
 
     fn violates_by_all_seeds(&self, scenario: &Scenario) -> bool {

@@ -184,9 +184,10 @@ pub fn shrink(
             });
         }
     }
-    let report = lab
-        .run_unless_ended(&scenario, seed, Keep::Digest)?
-        .outcome();
+    let (report, steps_max) = {
+        let run = lab.run_unless_ended(&scenario, seed, Keep::Digest)?;
+        (run.outcome(), lab::steps_max(run.position()))
+    };
     let asked = choose(&scenario, &report, keep)?;
     // Nothing else needs to be judged from here on.
     scenario.bounds.clear();
@@ -195,7 +196,12 @@ pub fn shrink(
         terms: asked.terms,
         verdict: ExpectedVerdict::Violated,
     }];
-    let goal = lab::Goal { lab, seed, asked };
+    let goal = lab::Goal {
+        lab,
+        seed,
+        asked,
+        steps_max,
+    };
     let (written, before) = explicit::write_down(&scenario, &goal)?;
     let mut smallest = reduce::to_the_least(&written, &goal);
     let is_least = !goal.is_over();
