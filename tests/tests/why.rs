@@ -82,7 +82,7 @@ const PINNED: &[[&str; 4]] = &[
         "leader-1 gets changes",
         "leader-1 gets changes",
     ],
-    ["log/triggers", "divergence", "branch gets", "branch gets"],
+    ["log/triggers", "divergence", "office gets", "office gets"],
     [
         "quorum/compare-and-set",
         "write conflict",
@@ -385,6 +385,57 @@ fn an_outage_that_the_client_sits_out_begins_with_its_request() {
     assert!(
         case.first_cause("outage")
             .starts_with("bob sent the read to us-2, and had to wait")
+    );
+}
+
+#[test]
+fn a_divergence_begins_with_the_key_that_diverges_first() {
+    let case = Case::new("log/statements-diverge", &[]);
+    let incident = &case.incidents[0];
+    assert!(
+        incident.at.as_millis_f64() < 100.0 && incident.summary.ends_with("4 keys"),
+        "{incident:?}"
+    );
+}
+
+#[test]
+fn only_an_insertion_of_the_same_element_undoes_a_removal() {
+    // The phone passes both of its insertions on in one message.
+    let case = Case::new(
+        "leaders/calendar",
+        &["step.4.client=on-phone", "step.4.at=150m"],
+    );
+    let cause = case.trace(&case.incidents[0]).cause;
+    assert!(
+        cause[1].text.contains("the insertion of \"Monday"),
+        "{cause:?}"
+    );
+}
+
+#[test]
+fn shrinking_gives_up_candidates_that_run_far_longer_than_the_original() {
+    // With the default `report_every`, its 30 hours take millions of steps. Progress is reported every 10,000.
+    let case = Case::new("leaders/calendar", &[]);
+    let (calls, mut explanation) = (AtomicU64::new(0), ExplanationView::default());
+    why::minimise(
+        &case.variant,
+        SEED,
+        &*case.run,
+        &case.incidents[0],
+        &mut explanation,
+        &|_, runs| {
+            assert!(
+                calls.fetch_add(1, Relaxed) < 100 + 5 * runs,
+                "after {runs} runs"
+            );
+            true
+        },
+    );
+    assert!(
+        explanation.minimal[0]
+            .text
+            .starts_with("The smallest run found that"),
+        "{explanation:?}"
     );
 }
 

@@ -63,25 +63,37 @@ pub fn watch(scenario: &str, seed: u64) {
 /// Remembers the branch and the moment that the lab shows.
 pub(crate) fn watch_lab(lab: Option<&Lab>) {
     if let Ok(mut watched) = WATCHED.lock() {
-        watched.lab = lab.map(Replay::of);
+        watched.lab = lab.map(|it| Replay::of(it, it.branches.current));
     }
 }
 
-/// The command that opens the lab's branch and moment again. An unsaved branch goes into a temporary file.
-pub(crate) fn rescue(lab: &Lab) -> io::Result<String> {
-    Replay::of(lab).command()
+/// A line for each unsaved branch, with the command that opens it again. A branch that needs a file gets a temporary one.
+pub(crate) fn rescue(lab: &Lab) -> io::Result<Vec<String>> {
+    let line = |branch| {
+        let command = Replay::of(lab, branch).command()?;
+        Ok(if branch == lab.branches.current {
+            format!("To return to this branch: {command}")
+        } else {
+            format!(
+                "To return to “{}”: {command}",
+                lab.branches.all[branch].name
+            )
+        })
+    };
+    lab.branches.unsaved().into_iter().map(line).collect()
 }
 
 impl Replay {
-    fn of(lab: &Lab) -> Self {
+    fn of(lab: &Lab, branch: usize) -> Self {
         let unsaved = || {
             Self::Unsaved(
-                lab.branches.current().variant.clone(),
+                lab.branches.all[branch].variant.clone(),
                 lab.view.seed,
                 lab.view.now,
             )
         };
-        lab.replay_command().map_or_else(unsaved, Self::Command)
+        lab.replay_command(branch)
+            .map_or_else(unsaved, Self::Command)
     }
 
     /// Rescues an unsaved branch into a temporary file.
@@ -202,7 +214,7 @@ mod tests {
     fn told(lab: Option<&Lab>) -> String {
         replay(&Watched {
             run: Some(("my file's.toml".to_owned(), 7)),
-            lab: lab.map(Replay::of),
+            lab: lab.map(|it| Replay::of(it, it.branches.current)),
             keys: vec![Key::Char(' '), Key::Right],
         })
     }
@@ -218,6 +230,17 @@ mod tests {
             "{told}"
         );
         assert!(told.contains("The last keys were: space →\n"), "{told}");
+    }
+
+    #[test]
+    fn branches_besides_the_current_one_are_rescued() {
+        let mut driven = Driven::at("ddia/5-3", 30, LARGE);
+        let lines = rescue(driven.type_keys("Au:heartbeat=7ms⏎⏎u").lab()).unwrap();
+        assert_eq!(lines.len(), 2);
+        assert!(
+            lines[0].contains("--set routing=leader") && lines[1].contains("--set heartbeat=7ms"),
+            "{lines:?}"
+        );
     }
 
     #[test]

@@ -99,6 +99,9 @@ pub fn millis(at: Instant) -> String {
     format!("{}.{:03}", micros / 1_000, micros % 1_000)
 }
 
+/// From this length on, [`short`] counts hours.
+pub const HOUR_NANOS: u64 = 3_600_000_000_000;
+
 /// A span with its unit, in three digits at the most: `3.25 ms` stays, `12.345678 ms` becomes `12.3 ms`.
 pub fn short(span: Span) -> String {
     let nanos = span.as_nanos();
@@ -107,7 +110,8 @@ pub fn short(span: Span) -> String {
         1..1_000 => return format!("{nanos} ns"),
         1_000..1_000_000 => (1_000, "µs"),
         1_000_000..1_000_000_000 => (1_000_000, "ms"),
-        _ => (1_000_000_000, "s"),
+        1_000_000_000..HOUR_NANOS => (1_000_000_000, "s"),
+        _ => (HOUR_NANOS, "h"),
     };
     let whole = nanos / unit_nanos;
     let decimals = match whole {
@@ -226,7 +230,7 @@ mod tests {
             (12_345_678, "12.3 ms"),
             (250_900_000, "250 ms"),
             (2_500_000_000, "2.5 s"),
-            (u64::MAX, "18446744073 s"),
+            (u64::MAX, "5124095 h"),
         ];
         for (nanos, shown) in spans {
             assert_eq!(short(Span::from_nanos(nanos)), shown);

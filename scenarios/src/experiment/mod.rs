@@ -25,6 +25,7 @@ mod operation;
 mod save;
 mod settings;
 
+use std::cell::LazyCell;
 use std::sync::Arc;
 
 use seedbed_sim::{Fault, FaultId, Instant, NodeId, Seed, Span};
@@ -35,6 +36,7 @@ pub use operation::operation_examples;
 pub use seedbed_sim::MessageAction;
 
 use crate::file::model::{ChangeAction, TimedChange};
+use crate::file::settings::Settings;
 use crate::file::write::change::change_table;
 use crate::file::write::text::Table;
 use crate::file::{self, Scenario, ScenarioErrors, edit};
@@ -139,7 +141,8 @@ impl Variant {
         match change {
             Change::Set(assignments) => Ok(Applied {
                 variant: self.edit(assignments)?,
-                description: describe_assignments(assignments),
+                description: describe_assignments(assignments)
+                    + &self.overridden(assignments).unwrap_or_default(),
                 at: None,
             }),
             Change::SetFromNow(assignments) => point()?.set(assignments),
@@ -173,6 +176,29 @@ impl Variant {
         self.with_settings(assignments).map_err(|it| it.summary())
     }
 
+    /// A remark, if a timed change later sets one of these settings again.
+    fn overridden(&self, assignments: &[String]) -> Option<String> {
+        let settings = LazyCell::new(|| Settings::of(&self.text));
+        let path = |assignment: &String| {
+            let place = settings.find_field_or_table(assignment.split_once('=')?.0.trim());
+            Some(place.ok()?.to_string())
+        };
+        self.scenario.changes.iter().find_map(|change| {
+            let ChangeAction::Set {
+                assignments: later, ..
+            } = &change.action
+            else {
+                return None;
+            };
+            let is_set = |it| assignments.iter().filter_map(path).any(|own| own == it);
+            later
+                .iter()
+                .filter_map(path)
+                .any(is_set)
+                .then(|| format!(" (until the fork at {})", change.at))
+        })
+    }
+
     /// Adds tables to the array of tables named `array`.
     fn append(&self, array: &str, tables: Vec<Table>) -> Result<Self, String> {
         if tables.is_empty() {
@@ -198,6 +224,11 @@ impl Variant {
     fn with_text(&self, text: &str) -> Result<Self, String> {
         Self::parse(&self.name, text).map_err(|errors| edit::EditError::Invalid(errors).summary())
     }
+}
+
+/// A sentence for each timed change that has found nothing to act on, such as a message that another change has since moved.
+pub fn ineffective_changes(run: &dyn Session) -> &[String] {
+    run.evidence().map_or(&[], |it| it.change_warnings())
 }
 
 /// The moment at which a timed change takes effect.

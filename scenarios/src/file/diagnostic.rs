@@ -129,6 +129,17 @@ impl ScenarioErrors {
         &self.diagnostics
     }
 
+    /// Gives help to the mistakes that have none.
+    pub(super) fn with_default_help(
+        mut self,
+        help: &dyn Fn(&Diagnostic) -> Option<String>,
+    ) -> Self {
+        for diagnostic in self.diagnostics.iter_mut().filter(|it| it.help.is_none()) {
+            diagnostic.help = help(diagnostic);
+        }
+        self
+    }
+
     /// How many mistakes there are beyond those that are told.
     pub fn untold(&self) -> usize {
         self.untold

@@ -10,6 +10,7 @@ use std::sync::Arc;
 use seedbed_sim::{ChunkedVec, EventId, Instant, NodeId, Record, RecordKind, Trace};
 
 use crate::file::model::Scenario;
+use crate::history::{Completion, History, Operation};
 use crate::view::{CausalityView, LogLine, MessageKind};
 
 const CAUSES_MAX: usize = 64;
@@ -199,11 +200,16 @@ fn is_repeated_timer(trace: &Trace, event: EventId) -> bool {
 pub(super) fn view(
     trace: &Trace,
     index: &CausalIndex,
+    history: &History,
     event: EventId,
     line: &dyn Fn(EventId) -> Option<LogLine>,
 ) -> Option<CausalityView> {
     Some(CausalityView {
         event: line(event)?,
+        operation: history
+            .operations()
+            .find(|it| it.invoked_by == event)
+            .map(in_full),
         causes: causes(trace, event).into_iter().filter_map(line).collect(),
         effects: index
             .effects(trace, event)
@@ -211,4 +217,29 @@ pub(super) fn view(
             .filter_map(line)
             .collect(),
     })
+}
+
+fn in_full(operation: &Operation) -> [String; 2] {
+    let argument = operation
+        .function
+        .argument()
+        .map(|it| operation.show(&it))
+        .unwrap_or_default();
+    // A statement names its table itself.
+    let key = if operation.executes() {
+        ""
+    } else {
+        &operation.key
+    };
+    let mut request = vec![operation.function.name(), key, &argument];
+    request.retain(|it| !it.is_empty());
+    let outcome = match operation.completion() {
+        None => "no answer yet".to_owned(),
+        Some(Completion::Ok(Some(value))) => operation.show(value),
+        Some(Completion::Ok(None)) if operation.is_update() => "done".to_owned(),
+        Some(Completion::Ok(None)) => "nothing".to_owned(),
+        Some(Completion::Fail(reason)) => format!("failed: {reason}"),
+        Some(Completion::Info(reason)) => format!("unknown: {reason}"),
+    };
+    [request.join(" "), outcome]
 }

@@ -76,18 +76,7 @@ impl Collector<'_> {
         if let (IncidentKind::StaleRead, Some(read)) = (moment.kind, moment.operation) {
             self.add_split_brain(read);
         }
-        // These checkers describe the final contents, which may be far from those at the incident.
-        let describes_the_end = matches!(
-            checker_name(&finding.guarantee),
-            "durability" | "convergence" | "no-duplicated-effect"
-        ) && moment.event.at < finding.at
-            && !finding.summary.contains(" end");
-        let prefix = if describes_the_end {
-            "in the end, "
-        } else {
-            ""
-        };
-        let incident = self.add(moment, &format!("{prefix}{}", finding.summary));
+        let incident = self.add(moment, &summary(self.run, &finding, moment));
         if !incident.guarantees.contains(&finding.guarantee) {
             incident.guarantees.push(finding.guarantee.clone());
         }
@@ -161,6 +150,24 @@ impl Collector<'_> {
     }
 }
 
+/// A finding's summary, reworded where it would mislead at the incident's moment.
+fn summary(run: &Recording<'_>, finding: &AnomalyView, moment: Moment<'_>) -> String {
+    // Some checkers describe a result that comes long after the incident.
+    let is_early = moment.event.at < finding.at && !finding.summary.contains(" end");
+    let divergent_keys = run.evidence.divergence().map_or(0, |it| it.keys);
+    match checker_name(&finding.guarantee) {
+        "convergence" if divergent_keys > 1 => {
+            format!("the replicas ended with different values of {divergent_keys} keys")
+        }
+        "durability" | "convergence" | "no-duplicated-effect" if is_early => {
+            format!("in the end, {}", finding.summary)
+        }
+        "no-sibling-explosion" if is_early => format!("later, {}", finding.summary),
+        // A checker sees only the history. The trace does explain it.
+        _ => finding.summary.replace(", which nothing explains", ""),
+    }
+}
+
 fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
     let witness = || {
         finding
@@ -184,7 +191,8 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
     };
     match (checker_name(&finding.guarantee), culprit) {
         ("convergence" | "no-divergent-handler", _) => {
-            at(IncidentKind::Divergence, divergence(run, culprit))
+            let key = KeyHistory::of_divergence(run, culprit);
+            at(IncidentKind::Divergence, key.and_then(|it| it.parting(run)))
         }
         ("liveness", _) => at(IncidentKind::NoRecovery, Some(failed_recovery(run))),
         ("availability", _) => measures::outages(&run.history)
@@ -340,40 +348,6 @@ fn lost_in_failover<'a>(
         event,
         operation: Some(update),
     }
-}
-
-fn divergence(run: &Recording<'_>, culprit: Option<&Operation>) -> Option<TraceEvent> {
-    let key = KeyHistory::of_divergence(run, culprit)?;
-    let pair = key.differing()?;
-    // Clients' writes to a key may differ for a while and still converge. A row that statements compute has diverged as soon as
-    // one replica gives it a value that the other never reaches.
-    if run.history.find_key(&key.key).is_none() {
-        let changes = || {
-            key.changes
-                .iter()
-                .filter(|it| pair.contains(&it.handler.node))
-        };
-        let agreed = changes()
-            .rfind(|it| {
-                key.value(pair[0], it.handler.event) == key.value(pair[1], it.handler.event)
-            })
-            .map(|it| it.handler.event);
-        let unmatched = changes()
-            .filter(|it| Some(it.handler.event) > agreed)
-            .find(|it| {
-                !changes()
-                    .any(|other| other.handler.node != it.handler.node && other.after == it.after)
-            });
-        if let Some(change) = unmatched {
-            return Some(change.handler);
-        }
-    }
-    Some(
-        key.changes
-            .iter()
-            .rfind(|it| pair.contains(&it.handler.node))?
-            .handler,
-    )
 }
 
 /// The first handler after which a counter exceeded all additions requested until then.

@@ -288,7 +288,13 @@ impl<P: Hosted> Session for Run<P> {
 
     fn causality(&self, event: EventId) -> Option<CausalityView> {
         let (trace, index) = (self.core.world.trace(), &self.core.causal_index);
-        super::causality::view(trace, index, event, &|event| self.event_line(event))
+        super::causality::view(
+            trace,
+            index,
+            &self.core.lifecycle.history,
+            event,
+            &|event| self.event_line(event),
+        )
     }
 
     fn trace(&self) -> Box<dyn Iterator<Item = LogLine> + '_> {

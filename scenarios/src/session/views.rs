@@ -219,7 +219,9 @@ pub(super) fn operation_view(operation: &Operation, in_witness: bool) -> Operati
             None => text.to_string(),
         },
         (Function::Read, OperationState::Ok) => ending.unwrap_or_else(|| "∅".to_owned()),
-        _ => ending.unwrap_or_default(),
+        (function, _) => ending
+            .or_else(|| function.argument().as_ref().map(show))
+            .unwrap_or_default(),
     };
     OperationView {
         invoked_at: operation.invoked_at,

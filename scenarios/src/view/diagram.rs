@@ -220,6 +220,8 @@ pub enum BandKind {
 pub struct CausalityView {
     /// The event.
     pub event: LogLine,
+    /// If the event invokes an operation, its whole request and its whole outcome.
+    pub operation: Option<[String; 2]>,
     /// The chain of causes, oldest first, at most 64. A timer that repeats appears once.
     pub causes: Vec<LogLine>,
     /// Its earliest direct and indirect effects so far, in order, at most 512. A timer that repeats appears once.

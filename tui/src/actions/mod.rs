@@ -24,6 +24,8 @@ pub enum Context {
     Menu,
     /// The help, a card, an explanation or an event.
     Page,
+    /// A page's search field.
+    PageFilter,
     /// The page of branches.
     Branches,
     /// The page of a sweep.
@@ -32,12 +34,13 @@ pub enum Context {
 
 impl Context {
     /// All of them.
-    pub const ALL: [Self; 7] = [
+    pub const ALL: [Self; 8] = [
         Self::Lab,
         Self::Catalog,
         Self::Filter,
         Self::Menu,
         Self::Page,
+        Self::PageFilter,
         Self::Branches,
         Self::Sweep,
     ];
@@ -50,6 +53,7 @@ impl Context {
             Self::Filter => "While searching the catalog",
             Self::Menu => "In the palette and other menus",
             Self::Page => "On a page: help, card, why, event",
+            Self::PageFilter => "While searching a page",
             Self::Branches => "On the page of branches",
             Self::Sweep => "On the page of a sweep",
         }
@@ -57,7 +61,7 @@ impl Context {
 
     /// Whether characters are typed text here.
     pub const fn takes_text(self) -> bool {
-        matches!(self, Self::Filter | Self::Menu)
+        matches!(self, Self::Filter | Self::PageFilter | Self::Menu)
     }
 }
 

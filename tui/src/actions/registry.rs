@@ -8,7 +8,7 @@ use crate::panels::PanelId as Id;
 const LAB: &[C] = &[C::Lab];
 const SCREENS: &[C] = &[C::Lab, C::Catalog];
 const PAGES: &[C] = &[C::Page, C::Branches, C::Sweep];
-const TYPING: &[C] = &[C::Filter, C::Menu];
+const TYPING: &[C] = &[C::Filter, C::PageFilter, C::Menu];
 const SUGGESTING: &[C] = &[C::Lab, C::Catalog, C::Page];
 const EXPORTING: &[C] = &[C::Lab, C::Page, C::Branches, C::Sweep];
 const READING: &[C] = &[C::Catalog, C::Page, C::Branches, C::Sweep];
@@ -94,6 +94,8 @@ pub const REGISTRY: &[Spec] = &[
     spec(A::Confirm, PAGES, &[K::Enter], "Open", "go to the selected line's event, branch or seed", Some("open")),
     spec(A::Search, &[C::Catalog], &[K::Char('/')], "Search the catalog", "show only scenarios that match what you type", Some("search")),
     spec(A::Search, LAB, &[K::Char('/')], "Search the panel", "filter the focused list, or the diagram", None),
+    spec(A::Search, PAGES, &[K::Char('/')], "Search the page", "show only what matches the words that you type", Some("search")),
+    spec(A::Confirm, &[C::PageFilter], &[K::Enter], "Done", "stop typing and keep the matches", Some("done")),
     spec(A::Move(-1), BROWSING, &[K::Up, K::Char('k')], "Up", "move up; in the pictures, select the previous node", None),
     spec(A::Move(1), BROWSING, &[K::Down, K::Char('j')], "Down", "move down; in the pictures, select the next node", None),
     spec(A::Move(-1), TYPING, &[K::Up, K::BackTab], "Up", "move up in the list", None),
@@ -116,8 +118,8 @@ pub const REGISTRY: &[Spec] = &[
     spec(A::Follow(8), PAGES, &[K::Char('8')], "Open line 8", "open the line marked 8", None),
     spec(A::Follow(9), PAGES, &[K::Char('9')], "Open line 9", "open the line marked 9", None),
     spec(A::Baseline, &[C::Branches], &[K::Char('c')], "Compare", "put the selected branch beside the current one", Some("compare")),
-    spec(A::Rename, &[C::Branches], &[K::Char('r')], "Rename", "name the current branch", Some("rename")),
-    spec(A::Save, &[C::Branches], &[K::Char('s'), K::Ctrl('s')], "Save", "write the current branch as a scenario file", Some("save")),
+    spec(A::Rename, &[C::Branches], &[K::Char('r')], "Rename", "switch to the selected branch and name it", Some("rename")),
+    spec(A::Save, &[C::Branches], &[K::Char('s'), K::Ctrl('s')], "Save", "switch to the selected branch and save it", Some("save")),
     spec(A::StopSweep, &[C::Sweep], &[K::Char(' ')], "Stop", "stop the sweep, or start it again", Some("stop")),
     spec(A::MoreSeeds, &[C::Sweep], &[K::Char('+'), K::Char('=')], "More seeds", "sweep ten times as many seeds", Some("more seeds")),
     // The program.

@@ -1,9 +1,10 @@
 //! What the host does with a session: open it, move it, branch from it and look at it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use seedbed_scenarios::course::Simulation;
-use seedbed_scenarios::experiment::{Change, Variant};
+use seedbed_scenarios::experiment::{self, Change, Variant};
 use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::view::{View, Window};
 use seedbed_sim::{EventId, Instant, Seed, Span};
@@ -209,15 +210,20 @@ fn outcome(finished: &dyn Session) -> Outcome {
             let margin = (last - first) / 8 + 1;
             (edge(first.saturating_sub(margin)), edge(last + 1 + margin))
         });
+    let (incidents, history) = (finished.incidents(), finished.history());
+    let mut witnesses = BTreeMap::new();
+    for incident in incidents.iter().rev() {
+        for id in incident.anomaly.iter().flat_map(|it| &it.operations) {
+            witnesses.insert(history.operation(*id).invoked_by, incident.event);
+        }
+    }
     Outcome {
-        incidents: finished.incidents(),
+        incidents,
+        witnesses,
+        warnings: experiment::ineffective_changes(finished).to_vec(),
         expectations: view.expectations,
         events: view.events,
-        served: finished
-            .history()
-            .operations()
-            .filter(|it| it.is_ok())
-            .count(),
+        served: history.operations().filter(|it| it.is_ok()).count(),
         broke_off: finished.measure(&[]).err(),
         lagging,
     }

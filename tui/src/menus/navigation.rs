@@ -3,6 +3,7 @@
 use seedbed_sim::{EventId, Instant, Span};
 
 use super::{Item, MenuKind, matching, typed_span};
+use crate::actions::Action;
 use crate::layout;
 use crate::model::{Command, Goal, Lab, Model, SPEEDS};
 use crate::panels::{self, Panel, PanelId};
@@ -138,17 +139,28 @@ pub(super) fn save(lab: &Lab, typed: &str) -> Item {
 }
 
 pub(super) fn leave(lab: &Lab) -> Vec<Item> {
-    let mut items = vec![Item::new("No, stay", Command::Cancel)];
-    let leave = Item::new("Yes, leave", Command::Discard);
-    match lab.branches.unsaved() {
-        0 => items.push(leave),
-        count => items.extend([
-            leave.note(format!(
-                "discards {}",
-                text::counted(count, "branch", "branches")
-            )),
-            Item::new("Save this branch", Command::Menu(MenuKind::Save)),
-        ]),
+    let unsaved = lab.branches.unsaved();
+    let mut leave = Item::new("Yes, leave", Command::Discard);
+    if !unsaved.is_empty() {
+        leave = leave.note(format!(
+            "discards {}",
+            text::counted(unsaved.len(), "branch", "branches")
+        ));
+    }
+    let mut items = vec![Item::new("No, stay", Command::Cancel), leave];
+    for index in unsaved {
+        if index == lab.branches.current {
+            items.insert(
+                2,
+                Item::new("Save this branch", Command::Menu(MenuKind::Save)),
+            );
+        } else {
+            let title = format!("Save branch {}", index + 1);
+            items.push(
+                Item::new(title, Command::InBranch(index, Action::Save))
+                    .note(&*lab.branches.all[index].name),
+            );
+        }
     }
     items
 }

@@ -146,10 +146,10 @@ impl Branches {
         changes
     }
 
-    /// The current branch's changes that `--set` can repeat.
-    pub fn settings(&self) -> Vec<String> {
+    /// A branch's changes that `--set` can repeat.
+    pub fn settings(&self, index: usize) -> Vec<String> {
         let mut settings = Vec::new();
-        for origin in self.changes(self.current) {
+        for origin in self.changes(index) {
             if let Change::Set(assignments) = &origin.change {
                 settings.extend_from_slice(assignments);
             }
@@ -157,17 +157,17 @@ impl Branches {
         settings
     }
 
-    /// Whether [`settings`](Self::settings) are all of the current branch's changes.
-    pub fn has_only_settings(&self) -> bool {
-        let changes = self.changes(self.current);
+    /// Whether [`settings`](Self::settings) are all of a branch's changes.
+    pub fn has_only_settings(&self, index: usize) -> bool {
+        let changes = self.changes(index);
         changes.iter().all(|it| matches!(it.change, Change::Set(_)))
     }
 
-    /// How many branches hold changes that no file has.
-    pub fn unsaved(&self) -> usize {
+    /// The branches that hold changes that no file has.
+    pub fn unsaved(&self) -> Vec<usize> {
         let is_leaf = |index| self.all.iter().all(|it| it.parent() != Some(index));
         (1..self.all.len())
             .filter(|index| self.all[*index].saved_as.is_none() && is_leaf(*index))
-            .count()
+            .collect()
     }
 }

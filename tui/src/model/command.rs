@@ -24,6 +24,8 @@ pub enum Command {
     Inspect(EventId),
     /// Switch to the branch with this index.
     Switch(usize),
+    /// Switch to the branch with this index, and then perform an action.
+    InBranch(usize, Action),
     /// Start again with this seed.
     Seed(u64),
     /// Play this much virtual time per second.

@@ -1,11 +1,12 @@
 //! An open run, and how the user looks at it.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::view::{
     ComparisonView, ExpectationView, ExplanationView, FaultView, IncidentView, NodeView,
-    SettingView, SweepView, View,
+    OperationView, SettingView, SweepView, View,
 };
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
@@ -76,6 +77,10 @@ pub struct Outcome {
     pub served: usize,
     /// Why the run broke off, if it did. It has then not shown that anything holds.
     pub broke_off: Option<String>,
+    /// The changes that have no effect in this run.
+    pub warnings: Vec<String>,
+    /// The invocation of each operation that proves an anomaly, and the event of the first such anomaly.
+    pub witnesses: BTreeMap<EventId, EventId>,
     /// How the scenario's expectations come out.
     pub expectations: Vec<ExpectationView>,
     /// The period outside of which the lag chart is empty.
@@ -228,6 +233,15 @@ impl Lab {
             .partition_point(|it| it.event.0 <= self.view.events)
     }
 
+    /// Whether an operation proves an anomaly that has happened by now. A final checker's proof is known only from the lookahead.
+    pub fn is_in_witness(&self, operation: &OperationView) -> bool {
+        let anomaly = self
+            .outcome
+            .as_ref()
+            .and_then(|it| it.witnesses.get(&operation.event));
+        operation.in_witness || anomaly.is_some_and(|it| it.0 <= self.view.events)
+    }
+
     /// The node that fault keys act on.
     pub fn selected_node(&self) -> &NodeView {
         &self.view.nodes[self.node]
@@ -294,12 +308,12 @@ impl Lab {
             .filter(|it| it.active && it.id.is_some())
     }
 
-    /// The command that opens this moment; `None` if the branch must be saved first.
-    pub fn replay_command(&self) -> Option<String> {
-        let (source, settings) = match &self.branches.current().saved_as {
+    /// The command that opens a branch at this moment; `None` if the branch must be saved first.
+    pub fn replay_command(&self, branch: usize) -> Option<String> {
+        let (source, settings) = match &self.branches.all[branch].saved_as {
             Some(file) => (file, Vec::new()),
-            None if self.branches.has_only_settings() => {
-                (&self.card.name, self.branches.settings())
+            None if self.branches.has_only_settings(branch) => {
+                (&self.card.name, self.branches.settings(branch))
             }
             None => return None,
         };

@@ -129,6 +129,7 @@ impl Model {
     pub fn context(&self) -> Context {
         match &self.overlay {
             Some(Overlay::Menu(_)) => Context::Menu,
+            Some(Overlay::Page(page)) if page.typing => Context::PageFilter,
             Some(Overlay::Page(page)) => match page.kind {
                 PageKind::Branches => Context::Branches,
                 PageKind::Sweep => Context::Sweep,

@@ -28,6 +28,9 @@ pub(super) fn write(model: &Model, lab: &Lab, document: &mut Document) {
             document.hanging(("·  ", Tint::Dim), &change.description, Tint::Plain);
         }
     }
+    for warning in lab.outcome.iter().flat_map(|it| &it.warnings) {
+        document.hanging(("×  ", Tint::Doubtful), warning, Tint::Doubtful);
+    }
     match (branches.baseline, &lab.comparison) {
         (Some(baseline), Some(comparison)) => {
             let names = [
@@ -117,6 +120,7 @@ fn write_table(title: &str, pairs: &[PairView], names: &[String; 2], document: &
         text::left(&names[0], side),
         names[1]
     );
+    document.begin_section();
     document.line(&[(&header, Tint::Strong)]);
     let first_difference = pairs.iter().position(|it| it.trend != Trend::Same);
     for (index, pair) in pairs.iter().enumerate() {
@@ -140,6 +144,7 @@ fn write_table(title: &str, pairs: &[PairView], names: &[String; 2], document: &
             (&pair.right, right_side),
         ]
         .map(|(cell, width)| text::wrap(cell, width));
+        let start = document.lines.len();
         for row in 0..columns.iter().map(Vec::len).max().unwrap_or(0) {
             let [label, left, right] = columns
                 .each_ref()
@@ -151,5 +156,6 @@ fn write_table(title: &str, pairs: &[PairView], names: &[String; 2], document: &
                 (right, tint),
             ]);
         }
+        document.join_from(start);
     }
 }

@@ -7,7 +7,7 @@ use ratatui::text::Line;
 
 use crate::canvas::{Canvas, Target};
 use crate::model::Command;
-use crate::text;
+use crate::text::{self, Pattern};
 use crate::theme::{Theme, Tint};
 
 /// The contents of a page.
@@ -21,6 +21,10 @@ pub struct Document {
     pub links: Vec<Link>,
     pub(super) width: usize,
     theme: Theme,
+    /// The lines that a search keeps or drops together, such as those of a paragraph.
+    blocks: Vec<Range<usize>>,
+    /// The first line of each heading.
+    headings: Vec<usize>,
 }
 
 /// Lines that can be opened.
@@ -43,6 +47,8 @@ impl Document {
             links: Vec::new(),
             width: usize::from(width),
             theme,
+            blocks: Vec::new(),
+            headings: Vec::new(),
         }
     }
 
@@ -51,13 +57,27 @@ impl Document {
         let pieces = pieces
             .iter()
             .map(|(text, tint)| ((*text).to_owned(), *tint));
+        self.blocks.push(self.lines.len()..self.lines.len() + 1);
         self.lines.push(self.theme.line(pieces));
+    }
+
+    /// Makes one block of the lines from `start` on.
+    pub(super) fn join_from(&mut self, start: usize) {
+        self.blocks
+            .truncate(self.blocks.partition_point(|it| it.start < start));
+        self.blocks.push(start..self.lines.len());
+    }
+
+    /// Marks the next block as a heading.
+    pub(super) fn begin_section(&mut self) {
+        self.headings.push(self.lines.len());
     }
 
     pub(super) fn heading(&mut self, heading: &str) {
         if !self.lines.is_empty() {
             self.line(&[]);
         }
+        self.begin_section();
         self.paragraph(heading, Tint::Strong);
     }
 
@@ -69,11 +89,12 @@ impl Document {
     /// Adds wrapped text to the right of a label.
     pub(super) fn hanging(&mut self, label: (&str, Tint), paragraph: &str, tint: Tint) {
         let indent = " ".repeat(text::width(label.0));
-        let mut label = label;
+        let (start, mut label) = (self.lines.len(), label);
         for line in text::wrap(paragraph, self.width.saturating_sub(indent.len())) {
             self.line(&[label, (&line, tint)]);
             label.0 = &indent;
         }
+        self.join_from(start);
     }
 
     /// Adds a link that `key` opens.
@@ -109,6 +130,42 @@ impl Document {
                 last.push_span(" …");
             }
         }
+    }
+
+    /// The blocks that match, under their headings. A heading that matches keeps its whole section.
+    pub(super) fn matching(self, pattern: &Pattern) -> Self {
+        let mut found = Self::new(self.theme, self.width as u16);
+        let (mut heading, mut keeps_section) = (None, false);
+        for block in &self.blocks {
+            let text: String = self.lines[block.clone()]
+                .iter()
+                .map(|line| format!("{line} "))
+                .collect();
+            let is_match = pattern.matches(&[&text]);
+            if self.headings.contains(&block.start) {
+                (heading, keeps_section) = (Some(block), is_match);
+            }
+            if is_match || keeps_section {
+                for block in heading
+                    .take()
+                    .filter(|it| *it != block)
+                    .into_iter()
+                    .chain([block])
+                {
+                    let start = found.lines.len();
+                    found.lines.extend_from_slice(&self.lines[block.clone()]);
+                    if let Some(link) = self.links.iter().find(|it| block.contains(&it.lines.start))
+                    {
+                        found.link_from(start, &link.key, link.command.clone());
+                    }
+                }
+            }
+        }
+        if found.lines.is_empty() {
+            found.paragraph("Nothing matches. Esc shows everything again.", Tint::Dim);
+        }
+        found.title = self.title;
+        found
     }
 
     /// The whole document as text.

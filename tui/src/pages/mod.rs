@@ -1,7 +1,7 @@
 //! Pages that lie over the lab: help, a scenario's card, why, an event's causes, branches and a sweep.
 //!
 //! A page is a [`Document`] that is written from the model for each frame, so it fills in as background work reports. Some of
-//! its lines are links. The arrow keys, digits, the mouse and copying work the same way on every page.
+//! its lines are links. The arrow keys, digits, the mouse, searching and copying work the same way on every page.
 
 mod branches;
 mod card;
@@ -20,6 +20,7 @@ use seedbed_scenarios::view::CausalityView;
 use crate::canvas::Canvas;
 use crate::layout;
 use crate::model::Model;
+use crate::text::Pattern;
 
 /// An open page.
 #[derive(Clone, Debug)]
@@ -30,6 +31,10 @@ pub struct Page {
     pub scroll: usize,
     /// The selected link.
     pub selected: usize,
+    /// The search text.
+    pub filter: String,
+    /// Whether keys go to the search text.
+    pub typing: bool,
 }
 
 /// What a page shows.
@@ -60,7 +65,14 @@ impl Page {
             kind,
             scroll: 0,
             selected: 0,
+            filter: String::new(),
+            typing: false,
         }
+    }
+
+    /// Whether a search has begun.
+    pub fn is_searched(&self) -> bool {
+        self.typing || !self.filter.is_empty()
     }
 
     /// Writes the page, and says where its frame stands.
@@ -83,6 +95,11 @@ impl Page {
         } else {
             layout::window(body, width, document.lines.len() + 2)
         };
+        if self.is_searched() {
+            let cursor = if self.typing { "_" } else { "" };
+            document.title = format!("Search: {}{cursor} · {}", self.filter, document.title);
+            document = document.matching(&Pattern::new(&self.filter));
+        }
         (document, frame)
     }
 

@@ -94,6 +94,10 @@ pub(super) fn write_event(causality: &CausalityView, document: &mut Document) {
         Tint::Accent,
         Command::ShowEvent(event.event, event.text.clone()),
     );
+    if let Some([request, outcome]) = &causality.operation {
+        document.hanging(("   request  ", Tint::Dim), request, Tint::Plain);
+        document.hanging(("   outcome  ", Tint::Dim), outcome, Tint::Plain);
+    }
     write_related("Leads to", &causality.effects, "Nothing.", document);
 }
 

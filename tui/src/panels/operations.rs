@@ -11,7 +11,7 @@ use crate::theme::{self, Tint};
 pub(super) const PANEL: Panel = Panel {
     id: PanelId::Operations,
     title: "Operations",
-    about: "What clients have asked so far, the latest last. Enter lists the events that the selected operation caused.",
+    about: "What clients have asked so far, the latest last. Enter shows the selected one in full, and the events that it caused.",
     legend: || table::legend(COLUMNS),
     aside: |_| "! proves an anomaly".to_owned(),
     line_count: |_, lab, _| lab.snapshot.operations.total,
@@ -31,7 +31,7 @@ pub(super) const PANEL: Panel = Panel {
 #[rustfmt::skip]
 const COLUMNS: &[Column<OperationView>] = &[
     column("!", "it is part of the proof of an anomaly", Name(1), 0,
-        |_, it| ("!".repeat(it.in_witness.into()), Tint::Bad)),
+        |lab, it| ("!".repeat(lab.is_in_witness(it).into()), Tint::Bad)),
     column("at ms", "when it was invoked", Number(8), 1, |_, it| (text::millis(it.invoked_at), Tint::Dim)),
     column("user", "who asked", Name(6), 2, |_, it| (it.user.clone(), Tint::Plain)),
     column("does", "what was asked", Name(5), 0, |_, it| (it.function.clone(), Tint::Strong)),

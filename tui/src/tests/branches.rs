@@ -79,7 +79,10 @@ fn delivering_the_late_write_brings_along_what_is_ahead_of_it() {
         .type_keys("Mappend follower-1⏎⏎")
         .shows("with 1 ahead of it")
         .shows("✓ no anomalies");
-    driven.type_keys("s").shows("may not be in flight");
+    driven
+        .type_keys("s")
+        .shows("✓ no anomalies")
+        .hides("has no effect");
 }
 
 #[test]
@@ -285,4 +288,36 @@ fn a_sweep_counts_as_the_command_does_and_opens_its_shortest_failing_seed() {
         .shows("! 1 anomaly");
     assert_eq!(driven.lab().view.seed, failing.iter().min().unwrap().1);
     driven.type_keys("AW").shows("No seed has violated");
+}
+
+#[test]
+fn saving_and_naming_reach_a_branch_that_is_not_the_current_one() {
+    let mut driven = Driven::at("ddia/5-3", 30, SMALL);
+    driven.type_keys("AucLkrcure⏎");
+    assert_eq!(driven.lab().branches.all[1].name, "cure");
+    driven.type_keys("uq").hides("Save this branch");
+    driven.type_keys("branch 2⏎⏎").shows("Saved 5-3-cure.toml");
+    driven.type_keys("Ljs⏎").shows("Saved 5-3-crash-leader");
+    assert!(driven.lab().branches.unsaved().is_empty());
+}
+
+#[test]
+fn a_change_that_another_one_cancels_says_so() {
+    Driven::at("ddia/5-3", 30, LARGE)
+        .type_keys(":routing=leader⏎fork⏎:cluster.routing=sticky-follower⏎⏎")
+        .shows("(until the fork at 30 ms)");
+    Driven::at("ddia/5-3", 14, LARGE)
+        .type_keys("Mwrite-ok⏎drop⏎")
+        .hides("has no effect")
+        .type_keys("C")
+        .shows("has no effect: no such message")
+        .type_keys("L")
+        .shows("has no effect: no such message");
+}
+
+#[test]
+fn a_refused_setting_names_the_table_that_it_makes_invalid() {
+    Driven::new("ddia/5-3", LARGE)
+        .type_keys(":duration=500ms⏎")
+        .shows("step.3");
 }

@@ -210,3 +210,60 @@ fn every_action_of_the_lab_changes_the_screen() {
         assert!(flow == Flow::Leave || driven.cells() != before, "{spec:?}");
     }
 }
+
+#[test]
+fn a_page_can_be_searched_and_keeps_its_links() {
+    let mut driven = Driven::new("ddia/5-3", SMALL);
+    driven
+        .type_keys("?/quorum")
+        .shows("show logs, quorums")
+        .shows("In the lab")
+        .hides("Mouse");
+    driven.type_keys("s of zebras").shows("Nothing matches");
+    driven.type_keys("⎋").shows("space plays");
+    driven
+        .type_keys("⎋nw/113⏎")
+        .shows("113 ms after")
+        .hides("Try next");
+    assert!(driven.type_keys("⏎").now().as_millis_f64() > 130.0);
+}
+
+#[test]
+fn opening_an_operation_shows_its_whole_request_and_outcome() {
+    Driven::at("log/statements-diverge", 100, SMALL)
+        .type_keys("oexecute SELECT * FROM orders⏎>3⏎")
+        .shows("request  execute SELECT * FROM orders")
+        .shows("a table");
+    Driven::new("leaders/calendar", SMALL)
+        .type_keys("n")
+        .shows("25 h of 30 h")
+        .shows("✓ Tuesday");
+}
+
+#[test]
+fn the_proof_of_a_final_checker_is_marked_at_its_anomaly() {
+    let marks = |driven: &Driven| {
+        let lab = driven.lab();
+        lab.snapshot
+            .operations
+            .items
+            .iter()
+            .filter(|it| lab.is_in_witness(it))
+            .count()
+    };
+    let mut driven = Driven::at("quorum/two-sites", 250, LARGE);
+    assert_eq!(marks(&driven), 0);
+    assert_eq!(marks(driven.type_keys("n")), 2);
+}
+
+#[test]
+fn the_diagram_shows_each_fault_once() {
+    for (scenario, keys, label) in [
+        ("ddia/5-3", "cG", "░down"),
+        ("ddia/5-8", "n", "░down"),
+        ("quorum/two-sites", "n", "cut "),
+    ] {
+        let diagram = Driven::new(scenario, LARGE).type_keys(keys).focused();
+        assert_eq!(diagram.matches(label).count(), 1, "{diagram}");
+    }
+}

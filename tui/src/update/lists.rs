@@ -64,7 +64,7 @@ pub(super) fn select_line(lab: &mut Lab, line: usize) {
 
 /// Opens the selected line of whatever has the focus.
 pub(super) fn confirm(model: &mut Model) -> Reaction {
-    match (&model.overlay, &model.lab) {
+    match (&mut model.overlay, &model.lab) {
         (Some(Overlay::Menu(menu)), _) => {
             let command = menu
                 .items
@@ -76,6 +76,10 @@ pub(super) fn confirm(model: &mut Model) -> Reaction {
                 model.overlay = None;
             }
             run(model, command)
+        }
+        (Some(Overlay::Page(page)), _) if page.typing => {
+            page.typing = false;
+            NOTHING
         }
         (Some(Overlay::Page(_)), _) => overlays::follow(model, None),
         (None, Some(_)) => look_closer(model),
@@ -126,6 +130,10 @@ fn look_closer(model: &mut Model) -> Reaction {
 }
 
 pub(super) fn begin_search(model: &mut Model) -> Reaction {
+    if let Some(Overlay::Page(page)) = &mut model.overlay {
+        page.typing = true;
+        return NOTHING;
+    }
     match model.lab.as_ref().map(|lab| lab.focus) {
         None => {
             model.catalog.typing = true;

@@ -20,7 +20,7 @@ use seedbed_scenarios::experiment::Change;
 use seedbed_scenarios::nemesis::Kind;
 use seedbed_sim::{EventId, Instant, NodeId};
 
-use crate::actions::{self, Action, Context, Key};
+use crate::actions::{self, Action, Key};
 use crate::layout::SMALLEST;
 use crate::menus::MenuKind;
 use crate::model::{Command, Goal, Lab, Model, Overlay, Parent, Work};
@@ -151,7 +151,7 @@ fn press(model: &mut Model, key: Key) -> Reaction {
 
 /// Performs an action, and moves the tour on if it waited for that.
 fn act(model: &mut Model, action: Action) -> Reaction {
-    let Some(step) = model.tour.filter(|_| model.context() != Context::Menu) else {
+    let Some(step) = model.tour.filter(|_| !model.context().takes_text()) else {
         return perform(model, action);
     };
     let action = match (action, tour::STEPS[step].action) {
@@ -189,8 +189,11 @@ fn perform(model: &mut Model, action: Action) -> Reaction {
         Action::Help => overlays::open_page(model, PageKind::Help),
         Action::Palette => overlays::open_menu(model, MenuKind::Palette),
         Action::Setting => overlays::open_menu(model, MenuKind::Settings),
-        Action::Rename => overlays::open_menu(model, MenuKind::Rename),
-        Action::Save => overlays::open_menu(model, MenuKind::Save),
+        Action::Rename | Action::Save => match overlays::other_selected_branch(model) {
+            Some(branch) => run(model, Command::InBranch(branch, action)),
+            None if action == Action::Save => overlays::open_menu(model, MenuKind::Save),
+            None => overlays::open_menu(model, MenuKind::Rename),
+        },
         Action::Message if lab(model)?.view.in_flight.is_empty() => {
             Err("No message is in flight.".to_owned())
         }
@@ -211,8 +214,9 @@ fn perform(model: &mut Model, action: Action) -> Reaction {
         Action::EraseAll => overlays::edit_text(model, &String::clear),
         Action::Copy => Ok(vec![Effect::Copy(crate::draw::focused_text(model))]),
         Action::CopyReplay => {
-            let command = lab(model)?
-                .replay_command()
+            let lab = lab(model)?;
+            let command = lab
+                .replay_command(lab.branches.current)
                 .ok_or("This branch needs a file to replay: ctrl-s saves it.")?;
             Ok(vec![Effect::Copy(command)])
         }
@@ -256,6 +260,11 @@ fn run(model: &mut Model, command: Command) -> Reaction {
         Command::ShowEvent(event, caption) => return time::show_event(model, event, caption),
         Command::Inspect(event) => return Ok(vec![Effect::Inspect(event)]),
         Command::Switch(branch) => return changes::switch(lab(model)?, branch),
+        Command::InBranch(branch, action) => {
+            let mut effects = changes::switch(lab(model)?, branch)?;
+            effects.push(Effect::AfterLookahead(action));
+            return Ok(effects);
+        }
         Command::Seed(seed) => return time::reseed(lab(model)?, seed),
         Command::TogglePanel(panel) => return panels::toggle(model, panel),
         Command::Save(file) => return Ok(vec![Effect::Save(file)]),
@@ -283,6 +292,9 @@ fn back(model: &mut Model) -> Reaction {
     match (model.overlay.take(), &mut model.lab) {
         (Some(Overlay::Menu(menu)), _) => {
             model.overlay = menu.previous.map(|it| Overlay::Menu(*it));
+        }
+        (Some(Overlay::Page(page)), _) if page.is_searched() => {
+            return overlays::open_page(model, page.kind);
         }
         (Some(Overlay::Page(_)), _) => {}
         (None, Some(_)) => {
@@ -318,7 +330,7 @@ fn has_changes_to_lose(model: &Model) -> bool {
         && model
             .lab
             .as_ref()
-            .is_some_and(|lab| lab.branches.unsaved() > 0)
+            .is_some_and(|lab| !lab.branches.unsaved().is_empty())
 }
 
 fn lab(model: &mut Model) -> Result<&mut Lab, String> {

@@ -35,12 +35,15 @@ pub(super) fn refresh_menu(model: &mut Model) {
     model.overlay = overlay;
 }
 
-/// Edits what is typed in a menu, or in the catalog's search.
+/// Edits what is typed in a menu, or in the search of a page or the catalog.
 pub(super) fn edit_text(model: &mut Model, edit: &dyn Fn(&mut String)) -> Reaction {
     if let Some(Overlay::Menu(menu)) = &mut model.overlay {
         edit(&mut menu.query);
         (menu.selected, menu.variant) = (0, 0);
         refresh_menu(model);
+    } else if let Some(Overlay::Page(page)) = &mut model.overlay {
+        edit(&mut page.filter);
+        (page.scroll, page.selected) = (0, 0);
     } else {
         edit(&mut model.catalog.filter);
         model.catalog.selected = 0;
@@ -152,12 +155,18 @@ pub(super) fn branches(model: &mut Model) -> Reaction {
     Ok(baseline.map(Effect::Compare).into_iter().collect())
 }
 
+/// The branch under the cursor on the page of branches, unless it is the current one.
+pub(super) fn other_selected_branch(model: &Model) -> Option<usize> {
+    let (page, lab) = (model.page()?, model.lab.as_ref()?);
+    match page.lay_out(model).0.links.get(page.selected)?.command {
+        Command::Switch(branch) if branch != lab.branches.current => Some(branch),
+        _ => None,
+    }
+}
+
 pub(super) fn choose_baseline(model: &mut Model) -> Reaction {
-    let selected = model.page().map(|page| page.selected);
+    let baseline = other_selected_branch(model).ok_or("Select another branch first.")?;
     let lab = lab(model)?;
-    let baseline = selected
-        .filter(|it| *it < lab.branches.all.len() && *it != lab.branches.current)
-        .ok_or("Select another branch first.")?;
     lab.branches.baseline = Some(baseline);
     lab.comparison = None;
     Ok(vec![Effect::Compare(baseline)])

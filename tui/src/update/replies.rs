@@ -148,16 +148,7 @@ pub fn receive(model: &mut Model, reply: Reply) {
 /// Switches to another branch or seed, and says so.
 fn loaded(lab: &mut Lab, branch: usize, view: View) -> String {
     let branches = &mut lab.branches;
-    let names_a_message = branches
-        .changes(branch)
-        .iter()
-        .any(|it| matches!(it.change, Change::Message { .. }));
-    let text = if view.seed != lab.view.seed && names_a_message {
-        format!(
-            "Seed {}. The message that you changed may not be in flight at this seed.",
-            view.seed
-        )
-    } else if branch == branches.current {
+    let text = if branch == branches.current {
         format!("Seed {}.", view.seed)
     } else if branches.current().parent() == Some(branch) {
         format!("Undone: {}. U redoes it.", branches.current().name)
@@ -200,6 +191,7 @@ fn viewed(model: &mut Model, view: View) {
 fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
     let count = outcome.incidents.len();
     lab.branches.current_mut().served = outcome.served;
+    let warning = outcome.warnings.first().cloned();
     lab.outcome = Some(outcome);
     lab.incident = lab.incidents_passed().saturating_sub(1);
     if let Some(why) = lab.breakdown() {
@@ -211,6 +203,9 @@ fn looked_ahead(lab: &mut Lab, outcome: Outcome) -> Option<(String, Tint)> {
         .anomalies
         .replace(count)
         .is_none();
+    if let Some(warning) = warning {
+        return Some((format!("× In this run, {warning}."), Tint::Doubtful));
+    }
     let branch = lab.branches.current();
     let parent = &lab.branches.all[branch.parent()?];
     let before = parent.anomalies.filter(|_| is_new)?;

@@ -177,7 +177,7 @@ impl WebLab {
         }
         Some(Link {
             scenario: lab.card.name.clone(),
-            settings: lab.branches.settings(),
+            settings: lab.branches.settings(lab.branches.current),
             seed: lab.view.seed,
             at: Some(lab.view.now),
             step: Some(lab.view.step),
@@ -191,7 +191,7 @@ impl WebLab {
             .model
             .lab
             .as_ref()
-            .is_some_and(|lab| lab.branches.has_only_settings())
+            .is_some_and(|lab| lab.branches.has_only_settings(lab.branches.current))
     }
 
     fn controls(&self) -> Vec<Control> {

@@ -14,10 +14,14 @@ pub const SETTINGS: &[Setting<Settings>] = &[
         1..=1_000,
         copies
     ),
-    level!("read", "how many replicas must answer a read (r)", read),
+    level!(
+        "read",
+        "how many replicas must answer a read (the quorum r)",
+        read
+    ),
     level!(
         "write",
-        "how many replicas must acknowledge a write (w)",
+        "how many replicas must acknowledge a write (the quorum w)",
         write
     ),
     word!(

@@ -72,7 +72,10 @@ pub(super) fn quorum_section(
             (State::Obsolete, "none"),
         ],
         extents: latest.map_or(Vec::new(), |it| answers(it, name)),
-        summary: coordinator.tally.to_string(),
+        summary: match coordinator.open_count() {
+            0 => coordinator.tally.to_string(),
+            open => format!("{}, {open} open", coordinator.tally),
+        },
         is_reported: !coordinator.outcomes.is_empty(),
         ..words_section("Quorums", coordinator.outcomes.iter().map(fact).collect())
     }

@@ -100,8 +100,30 @@ pub(crate) fn apply_parsed(
     }
     let text = editor.document.to_string();
     let changes: Vec<String> = assignments.iter().map(Assignment::to_string).collect();
-    let scenario = parse(&format!("{name} with {}", changes.join(", ")), &text)?;
+    let scenario =
+        parse(&format!("{name} with {}", changes.join(", ")), &text).map_err(|errors| {
+            errors.with_default_help(&|it| other_table(text.get(..it.span.start)?, assignments))
+        })?;
     Ok((text, scenario))
+}
+
+/// Names the numbered table in which `text` ends, unless an assignment is about such tables. A shorter `duration`, for example,
+/// makes a step invalid, and the user has no file in which to look up the line.
+fn other_table(text: &str, assignments: &[Assignment]) -> Option<String> {
+    let headers = || {
+        text.lines()
+            .filter(|it| it.starts_with('['))
+            .filter_map(|it| it.split(']').next())
+    };
+    let header = headers().next_back()?;
+    let (name, number) = (
+        header.strip_prefix("[[")?,
+        headers().filter(|it| *it == header).count(),
+    );
+    assignments
+        .iter()
+        .all(|it| !it.path.starts_with(name))
+        .then(|| format!("this is in {name}.{number}"))
 }
 
 /// `PATH=VALUE`, `PATH=` or `PATH+=VALUE`.

@@ -151,7 +151,7 @@ impl Settings {
     }
 
     /// Like [`find`](Self::find), but the place may also be a whole table of an array, such as `fault.2`.
-    pub(super) fn find_field_or_table(&self, given: &str) -> Result<Place, Unknown> {
+    pub(crate) fn find_field_or_table(&self, given: &str) -> Result<Place, Unknown> {
         let keys = Key::parse(given)
             .ok()
             .filter(|keys| (1..=DEPTH_MAX).contains(&keys.len()))

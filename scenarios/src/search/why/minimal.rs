@@ -14,6 +14,7 @@ const STAGE: &str = "shrinking";
 const STEPS_MAX: u64 = 100_000_000;
 const RUNS_MIN: u64 = 200;
 const RUNS_MAX: u64 = 3_000;
+const REASONS_MAX: usize = 6;
 
 /// Ends the search when the budget is spent or the caller asks.
 struct Budget<'a> {
@@ -112,7 +113,16 @@ fn describe(shrunk: &Shrunk) -> Vec<String> {
             .iter()
             .map(|line| line.trim().replacen(" ms  ", " ms: ", 1)),
     );
-    lines.extend(shrunk.reasons.iter().map(|reason| reason.text.clone()));
+    lines.extend(
+        shrunk
+            .reasons
+            .iter()
+            .take(REASONS_MAX)
+            .map(|reason| reason.text.clone()),
+    );
+    if shrunk.reasons.len() > REASONS_MAX {
+        lines.push("`seedbed shrink` lists everything else that the violation needs.".to_owned());
+    }
     lines
 }
 

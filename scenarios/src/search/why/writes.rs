@@ -5,7 +5,7 @@ use seedbed_sim::{Fault, Instant, NodeId, Span};
 use super::narrative::{Narrative, elapsed, noun, time};
 use super::propagation::{Deadline, Propagation, delivery_behind, is_clock_fault, stops};
 use crate::checkers::story::{quote_or_nothing, the_update};
-use crate::history::{Operation, Value};
+use crate::history::{Function, Operation, Value};
 use crate::session::evidence::{Succession, ValueChange, shows};
 use crate::trace::{TraceEvent, What};
 use crate::view::Window;
@@ -131,8 +131,11 @@ impl<'a> Narrative<'a> {
         let source = sender.map_or(String::new(), |it| {
             format!(" on a message from {}", self.name(it.node))
         });
+        // In a set, only updates of the same element compete.
+        let is_of_set = matches!(update.function, Function::Insert(_) | Function::Remove(_));
         let winner = run.history.operations().rfind(|it| {
             it.key == update.key
+                && (!is_of_set || it.function.argument() == update.function.argument())
                 && it.invoked_by < handler.event
                 && removal.after.is_some()
                 && shows(removal.after.as_ref(), it)
@@ -140,6 +143,11 @@ impl<'a> Narrative<'a> {
         });
         let is_older = winner.is_some_and(|it| run.history.surely_before(it.id, update.id));
         let replacement = match winner {
+            Some(winner) if is_of_set => format!(
+                "let {}'s {} of the same element win",
+                self.client(winner),
+                winner.function.name()
+            ),
             Some(_) if is_older => format!("went back to the older value {after}"),
             Some(winner) => format!("let {}'s concurrent value {after} win", self.client(winner)),
             None if removal.after.is_none() => format!("removed {}", spread.key.key),

@@ -3,6 +3,7 @@
 use seedbed_sim::{Fault, Instant, NodeId};
 
 use super::Source;
+use crate::session::faults::FaultEntry;
 use crate::view::{BandKind, BandView};
 
 /// The bands that touch the lanes, in drawing order.
@@ -26,9 +27,26 @@ pub(super) fn all(source: &Source<'_>, lanes: &[NodeId]) -> Vec<BandView> {
                 });
             }
         };
-    for entry in source.faults.iter().filter(|it| it.id.is_some()) {
+    // A cut between two sites is one fault for each pair of nodes, and one band.
+    let are_alike = |a: &FaultEntry, b: &FaultEntry| {
+        let key = |it: &FaultEntry| (it.fault.name(), it.from, it.to, it.id.is_some());
+        a.fault.link().is_some() && key(a) == key(b)
+    };
+    for group in source
+        .faults
+        .chunk_by(are_alike)
+        .filter(|it| it[0].id.is_some())
+    {
+        let entry = &group[0];
         let to = entry.to.filter(|_| !entry.active);
+        let nodes: Vec<NodeId> = group.iter().flat_map(|it| it.fault.nodes()).collect();
         match &entry.fault {
+            // A node that has not booted yet leaves no crash in the trace.
+            Fault::Crash { .. } | Fault::SiteDown { .. } if entry.from == Instant::ZERO => {
+                add(BandKind::Down, &nodes, entry.from, to, &|| {
+                    "down".to_owned()
+                });
+            }
             // The trace says when these took effect.
             Fault::Crash { .. }
             | Fault::CrashAtDiskOperation { .. }
@@ -38,8 +56,12 @@ pub(super) fn all(source: &Source<'_>, lanes: &[NodeId]) -> Vec<BandView> {
             Fault::Pause { node } => add(BandKind::Paused, &[*node], entry.from, to, &|| {
                 "paused".to_owned()
             }),
-            fault => add(BandKind::Fault, &fault.nodes(), entry.from, to, &|| {
-                entry.what(&source.plan.names)
+            _ => add(BandKind::Fault, &nodes, entry.from, to, &|| {
+                let what = entry.what(&source.plan.names);
+                match group.len() - 1 {
+                    0 => what,
+                    others => format!("{what} and {others} more"),
+                }
             }),
         }
     }

@@ -32,7 +32,9 @@ pub(super) fn choose(
             .node_ids()
             .filter(|it| story.nodes.contains(it))
             .count();
-        capacity = capacity.min(involved.max(usize::from(query.rows).saturating_sub(1) / 2));
+        capacity = capacity
+            .min(usize::from(query.rows).saturating_sub(1) / 2)
+            .max(self::capacity(query.rows, involved.min(count)));
     }
     let servers = scenario.replicas.len() + scenario.services.len();
     let client_lanes = capacity.saturating_sub(servers).max(capacity.div_ceil(3));

@@ -80,11 +80,21 @@ impl KeyHistory {
         Self::new(run, key.to_owned()).replay(run, events, 0, is_done)
     }
 
-    /// Follows a key on which the replicas end up differing: that of `culprit`, or else the first one. `None` if the budget runs out.
+    /// Follows a key on which the replicas end up differing: that of `culprit`, or else the reported key that diverged first.
+    /// `None` if the budget runs out.
     pub(crate) fn of_divergence(run: &Recording<'_>, culprit: Option<&Operation>) -> Option<Self> {
-        let key = culprit
-            .map(|it| &*it.key)
-            .or(run.evidence.divergent_key())?;
+        if let Some(culprit) = culprit {
+            return Self::of_divergent_key(run, &culprit.key);
+        }
+        let keys = run.evidence.divergence()?.first.iter();
+        keys.map_while(|it| Self::of_divergent_key(run, &it.key))
+            .min_by_key(|it| {
+                it.parting(run)
+                    .map_or(run.last.event, |handler| handler.event)
+            })
+    }
+
+    fn of_divergent_key(run: &Recording<'_>, key: &str) -> Option<Self> {
         // Only the last few updates decide the final values.
         let start = run
             .history
@@ -264,6 +274,41 @@ impl KeyHistory {
             shows(it.before.as_ref(), update) && !includes(&run.history, it.after.as_ref(), update)
         };
         self.changes.iter().filter(is_removal).collect()
+    }
+
+    /// The handler from which on two replicas never agree again.
+    pub(crate) fn parting(&self, run: &Recording<'_>) -> Option<TraceEvent> {
+        let pair = self.differing()?;
+        // Clients' writes to a key may differ for a while and still converge. A row that statements compute has diverged as soon as
+        // one replica gives it a value that the other never reaches.
+        if run.history.find_key(&self.key).is_none() {
+            let changes = || {
+                self.changes
+                    .iter()
+                    .filter(|it| pair.contains(&it.handler.node))
+            };
+            let agreed = changes()
+                .rfind(|it| {
+                    self.value(pair[0], it.handler.event) == self.value(pair[1], it.handler.event)
+                })
+                .map(|it| it.handler.event);
+            let unmatched = changes()
+                .filter(|it| Some(it.handler.event) > agreed)
+                .find(|it| {
+                    !changes().any(|other| {
+                        other.handler.node != it.handler.node && other.after == it.after
+                    })
+                });
+            if let Some(change) = unmatched {
+                return Some(change.handler);
+            }
+        }
+        Some(
+            self.changes
+                .iter()
+                .rfind(|it| pair.contains(&it.handler.node))?
+                .handler,
+        )
     }
 
     /// Two replicas whose latest values differ.

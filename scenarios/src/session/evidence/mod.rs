@@ -21,6 +21,7 @@ use super::{Session, contents, events};
 use crate::failovers::{self, Reign};
 use crate::file::model::Scenario;
 use crate::history::{History, Operation};
+use crate::measures::Divergence;
 use crate::trace::{TraceEvent, What};
 use crate::view::{FaultView, Window};
 
@@ -44,8 +45,10 @@ pub trait Evidence {
     fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>>;
     /// Who led when, by partition.
     fn reigns(&self) -> Vec<&[Reign]>;
-    /// The first key on which the replicas differ at the end.
-    fn divergent_key(&self) -> Option<&str>;
+    /// Where the replicas differ at the end.
+    fn divergence(&self) -> Option<&Divergence>;
+    /// A warning for each timed change so far that found nothing to act on.
+    fn change_warnings(&self) -> &[String];
 }
 
 impl<P: Hosted> Evidence for Core<P> {
@@ -89,8 +92,12 @@ impl<P: Hosted> Evidence for Core<P> {
         self.reigns.iter().map(super::reigns::Reigns::all).collect()
     }
 
-    fn divergent_key(&self) -> Option<&str> {
-        Some(&self.divergence.as_ref()?.first.first()?.key)
+    fn divergence(&self) -> Option<&Divergence> {
+        self.divergence.as_deref()
+    }
+
+    fn change_warnings(&self) -> &[String] {
+        &self.changes.warnings
     }
 }
 

@@ -5,7 +5,9 @@ use std::sync::Arc;
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{Keep, Session};
-use seedbed_scenarios::view::{IncidentView, OperationState, OperationView, View, Window};
+use seedbed_scenarios::view::{
+    ExplanationView, IncidentView, OperationState, OperationView, View, Window,
+};
 use seedbed_scenarios::visible;
 use seedbed_sim::{Instant, Seed};
 
@@ -127,8 +129,9 @@ fn operation(operation: &OperationView) -> String {
         "∅" => ": nothing".to_owned(),
         result => format!(": {result}"),
     };
+    let of = if operation.key.is_empty() { "" } else { " of " };
     format!(
-        "{} of {} by user {}, {outcome}{result}",
+        "{}{of}{} by user {}, {outcome}{result}",
         operation.function, operation.key, operation.user
     )
 }
@@ -141,10 +144,17 @@ fn print_explanation(
 ) -> anyhow::Result<()> {
     print(&format!("\nWhy: {} at {}.\n", incident.title, incident.at))?;
     let mut explanation = why::trace(variant.scenario(), run, incident);
+    // Shrinking may take long, so each part is printed as soon as it is known.
+    print_and_clear(&mut explanation)?;
     for stage in Desktop.explanation_stages() {
         stage(variant, seed, run, incident, &mut explanation, &|_, _| true);
+        print_and_clear(&mut explanation)?;
     }
-    for (heading, statements) in crate::pages::explanation_parts(&explanation) {
+    Ok(())
+}
+
+fn print_and_clear(explanation: &mut ExplanationView) -> anyhow::Result<()> {
+    for (heading, statements) in crate::pages::explanation_parts(&std::mem::take(explanation)) {
         if !statements.is_empty() {
             say(&format!("{heading}:"))?;
         }

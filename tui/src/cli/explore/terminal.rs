@@ -74,16 +74,10 @@ pub(super) fn run(mut host: Host, mut file: PreferencesFile) -> anyhow::Result<(
         tell(&format!("warning: preferences were not saved: {error:#}"));
     }
     // Ctrl-C, or a terminal that fails, leaves without asking.
-    if let Some(lab) = host
-        .model
-        .lab
-        .as_ref()
-        .filter(|lab| lab.branches.unsaved() > 0)
-    {
-        tell(&format!(
-            "To return to this branch: {}",
-            crash::rescue(lab)?
-        ));
+    if let Some(lab) = &host.model.lab {
+        for line in crash::rescue(lab)? {
+            tell(&line);
+        }
     }
     result
 }

@@ -8,7 +8,7 @@ mod links;
 
 use ratatui::buffer::Buffer;
 use ratatui::layout::Rect;
-use seedbed_scenarios::view::{ClusterView, MemberView, NodeState, NodeView, View};
+use seedbed_scenarios::view::{ClusterView, Flow, MemberView, NodeState, NodeView, View};
 use seedbed_sim::{NodeId, Span};
 
 use self::layout::{Card, Detail, Layout, Region};
@@ -136,7 +136,10 @@ fn draw_card(
     if detail >= Detail::Name
         && node.state == NodeState::Up
         && glyph == "●"
-        && cluster.links.iter().any(|it| it.to == node.id && it.is_cut)
+        && cluster
+            .links
+            .iter()
+            .any(|it| it.to == node.id && it.is_cut && it.flow == Flow::OneWay)
     {
         (glyph, tint) = ("⊘", Tint::Bad);
     }
