@@ -33,6 +33,9 @@ use crate::view::{
 /// A seek of at most so many steps back is likely to be repeated.
 const STEP_BACK_MAX: u64 = 256;
 
+/// In a large cluster, copying a checkpoint and freeing the present state costs about as much as this many steps.
+const JUMP_STEPS_MIN: u64 = 2_048;
+
 /// What a person did, as which step and when.
 #[derive(Clone, Debug)]
 struct Journal {
@@ -121,10 +124,10 @@ impl<P: Hosted> Run<P> {
         stepped
     }
 
-    /// Goes to the last checkpoint for which `is_before` holds, if the way back leads over it or it is nearer to the goal.
+    /// Goes to the last checkpoint for which `is_before` holds, if the way back leads over it or it is much nearer to the goal.
     fn jump(&mut self, goes_back: bool, is_before: impl Fn(&Core<P>) -> bool) {
         let (_, checkpoint) = self.checkpoints.last(|_, core| is_before(core));
-        if goes_back || checkpoint.step > self.core.step {
+        if goes_back || checkpoint.step > self.core.step + JUMP_STEPS_MIN {
             self.core = Arc::new(Core::clone(checkpoint));
         }
     }
