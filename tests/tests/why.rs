@@ -440,6 +440,29 @@ fn shrinking_gives_up_candidates_that_run_far_longer_than_the_original() {
 }
 
 #[test]
+fn shrinking_keeps_the_replica_that_a_scripted_write_names() {
+    let case = Case::new("failover/paused-leader", &[]);
+    let read = case
+        .incidents
+        .iter()
+        .find(|it| it.title == "stale read")
+        .unwrap();
+    let mut explanation = ExplanationView::default();
+    why::minimise(
+        &case.variant,
+        SEED,
+        &*case.run,
+        read,
+        &mut explanation,
+        &|_, _| true,
+    );
+    assert!(
+        explanation.minimal[0].text.starts_with("The smallest run"),
+        "{explanation:?}"
+    );
+}
+
+#[test]
 fn findings_about_one_read_are_one_incident() {
     let case = Case::new("ddia/5-3", &[]);
     assert_eq!(case.incidents.len(), 1);

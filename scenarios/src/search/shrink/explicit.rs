@@ -101,12 +101,21 @@ fn step(scenario: &Scenario, operation: &Operation, sent: &[MessageSent]) -> Ste
         client,
         function: operation.function.clone(),
         key: operation.key.to_string(),
-        replica: (!operation.is_update() || operation.executes())
-            .then(|| asked(scenario, operation, client, sent))
-            .flatten(),
+        replica: if operation.is_update() && !operation.executes() {
+            scripted(scenario, operation, client).and_then(|it| it.replica)
+        } else {
+            asked(scenario, operation, client, sent)
+        },
         level: level(scenario, operation, client),
         takes: takes(scenario, operation, client),
     }
+}
+
+/// The first step of the script that asks for this operation.
+fn scripted<'a>(scenario: &'a Scenario, operation: &Operation, client: NodeId) -> Option<&'a Step> {
+    scenario.steps.iter().find(|step| {
+        step.client == client && *step.key == *operation.key && step.function == operation.function
+    })
 }
 
 /// How many replicas had to answer. Histories don't say it, but the script or the load does.
@@ -115,10 +124,7 @@ fn level(scenario: &Scenario, operation: &Operation, client: NodeId) -> Option<R
         .loads
         .iter()
         .find(|load| *load.name == *operation.load);
-    let is_it = |step: &&Step| {
-        step.client == client && *step.key == *operation.key && step.function == operation.function
-    };
-    let step = scenario.steps.iter().find(is_it);
+    let step = scripted(scenario, operation, client);
     load.map_or_else(|| step.and_then(|it| it.level), |load| load.level)
 }
 
