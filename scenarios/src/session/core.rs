@@ -442,6 +442,9 @@ impl<P: Hosted> Core<P> {
         let held = process.and_then(Inspect::held);
         self.apart.observe(index, at, held);
         let progress = process.map(Inspect::progress).unwrap_or_default();
+        if let Some(epoch) = progress.leads.and_then(|it| it.epoch) {
+            self.lag.observe_leader(index, epoch);
+        }
         self.lag
             .observe(index, at, positions, progress.appended_bytes);
         if let Some(process) = process {

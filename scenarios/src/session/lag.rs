@@ -66,7 +66,7 @@ impl End {
 
 /// The positions of all replicas, over time. The end of the log is the furthest that any replica has written; of one
 /// that is down only what was durable counts, since the rest is lost. So the end falls back when the one replica that
-/// had written further crashes.
+/// had written further crashes. After a failover, what only earlier leaders wrote no longer counts.
 #[derive(Clone, Debug)]
 pub(super) struct LagLog {
     tips: ChunkedVec<Tip>,
@@ -77,6 +77,12 @@ pub(super) struct LagLog {
     keeps: Vec<Positions>,
     /// What each has appended to its log since it started, in bytes.
     appended_bytes: Vec<u64>,
+    /// The latest epoch, and its leader.
+    leader: Option<(u64, usize)>,
+    /// The epoch in which the leader last changed; 0 if it never has.
+    failover_epoch: u64,
+    /// Whether the end has yet to follow that change.
+    is_end_outdated: bool,
 }
 
 impl LagLog {
@@ -94,6 +100,32 @@ impl LagLog {
             replicas: vec![beginning; replicas],
             keeps: vec![Positions::default(); replicas],
             appended_bytes: vec![0; replicas],
+            leader: None,
+            failover_epoch: 0,
+            is_end_outdated: false,
+        }
+    }
+
+    /// A replica leads in this epoch. It takes effect with the next observation.
+    pub(super) fn observe_leader(&mut self, replica: usize, epoch: u64) {
+        if self.leader.is_none_or(|(latest, _)| latest < epoch)
+            && self
+                .leader
+                .replace((epoch, replica))
+                .is_some_and(|(_, previous)| previous != replica)
+        {
+            (self.failover_epoch, self.is_end_outdated) = (epoch, true);
+        }
+    }
+
+    /// How far a replica has written; 0 if its log may end in entries that a failover has abandoned.
+    fn written(&self, replica: usize) -> u64 {
+        let log = self.keeps[replica];
+        let leads = self.leader.is_some_and(|(_, leader)| leader == replica);
+        if log.last_epoch >= self.failover_epoch || leads {
+            log.written
+        } else {
+            0
         }
     }
 
@@ -113,14 +145,15 @@ impl LagLog {
         let bytes_before = std::mem::replace(&mut self.appended_bytes[replica], appended_bytes);
         let last = self.tips.last().copied();
         let last_end = last.map_or(End::default(), |tip| tip.end);
-        let written = if self.keeps[replica].written < before.written {
-            self.keeps
-                .iter()
-                .map(|keeps| keeps.written)
+        let written = if std::mem::take(&mut self.is_end_outdated)
+            || self.keeps[replica].written < before.written
+        {
+            (0..self.keeps.len())
+                .map(|it| self.written(it))
                 .max()
                 .unwrap_or(0)
         } else {
-            last_end.written.max(self.keeps[replica].written)
+            last_end.written.max(self.written(replica))
         };
         if written != last_end.written {
             let grows = last.is_some_and(|tip| tip.end.written < written);

@@ -45,6 +45,12 @@ impl Lags {
         self.partitions[partition].observe(number, at, positions, appended_bytes);
     }
 
+    /// A replica leads its partition in this epoch.
+    pub(super) fn observe_leader(&mut self, replica: usize, epoch: u64) {
+        let (partition, number) = self.places[replica];
+        self.partitions[partition].observe_leader(number, epoch);
+    }
+
     /// The partition that a replica belongs to, by its number.
     pub(super) fn partition(&self, replica: usize) -> usize {
         self.places[replica].0
