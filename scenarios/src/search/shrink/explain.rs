@@ -117,7 +117,7 @@ impl Told<'_> {
     fn of_the_culprit(&self) -> Option<Reason> {
         let culprit = *self.witness.last()?;
         let step = self.step_of(culprit)?;
-        if culprit.is_update() {
+        if culprit.is_update() || !culprit.is_ok() {
             return None;
         }
         let mut ways = Vec::new();
@@ -218,8 +218,13 @@ impl Told<'_> {
         // Whoever reads there by themselves follows it when it changes.
         let is_usual = client.routing == Routing::Leader;
         at_leader.steps[step].replica = (!is_usual).then(|| self.scenario.leader());
+        let has_one_leader = self.scenario.cluster.protocol.family().numbered_name(0) == "leader";
         self.holds(&at_leader)
-            .then(|| "read at the leader".to_owned())
+            .then(|| match at_leader.steps[step].replica {
+                _ if has_one_leader => "read at the leader".to_owned(),
+                Some(replica) => format!("read at {}", self.name(replica)),
+                None => "let the client choose the replica".to_owned(),
+            })
     }
 
     fn read_later(&self, step: usize) -> Option<String> {

@@ -2,10 +2,11 @@
 
 use seedbed_sim::NodeId;
 
-use super::narrative::{Narrative, elapsed};
+use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{Propagation, is_clock_fault};
 use crate::checkers::story::{quote_or_nothing, the_update};
 use crate::history::without_padding;
+use crate::measures::outages;
 use crate::session::evidence::{KeyHistory, Succession, shows};
 use crate::trace::{TraceEvent, What};
 
@@ -149,7 +150,19 @@ impl Narrative<'_> {
             .filter(|it| it.at > self.incident.at)
             .min_by_key(|it| it.event);
         if let Some(served) = served {
-            self.step(served, format!("{} is served", self.name(served.node)));
+            let mut text = format!("{} is served", self.name(served.node));
+            let outage = outages(&run.history)
+                .into_iter()
+                .find(|it| it.to > self.incident.at);
+            if let Some(outage) =
+                outage.filter(|it| served.at.since(it.to).saturating_mul(10) > it.length())
+            {
+                text += &format!(
+                    "; the outage counts only until {}, while requests were going unserved",
+                    time(outage.to)
+                );
+            }
+            self.step(served, text);
         }
         let events = run.descendants(request);
         if let Some(drop) = events

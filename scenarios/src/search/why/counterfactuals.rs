@@ -2,7 +2,7 @@
 
 use seedbed_sim::{EventId, Fault, Instant, Kind, MessageName, Seed};
 
-use super::narrative::{Narrative, plain, time};
+use super::narrative::{Narrative, fault_statement, plain, time};
 use super::{Progress, investigate};
 use crate::checkers::story::quote_or_nothing;
 use crate::experiment::Variant;
@@ -29,8 +29,8 @@ struct Candidate {
     /// The start of a sentence: `With routing = leader`.
     condition: String,
     scenario: Scenario,
-    /// Whether the reader expects it to help, so that it is worth saying if it does not.
-    is_suspect: bool,
+    /// The statement of the cause that makes the reader expect it to help. It is then worth saying if it does not.
+    suspicion: Option<String>,
 }
 
 /// What a rerun showed, as the rest of a sentence.
@@ -46,7 +46,8 @@ struct Runner<'a> {
     steps_left: u64,
 }
 
-/// Replaces the counterfactuals of an explanation. If it is stopped, those found so far remain.
+/// Replaces the counterfactuals of an explanation, and marks the faults of its cause that prove unnecessary. If it is stopped,
+/// those found so far remain.
 pub fn confirm(
     variant: &Variant,
     seed: Seed,
@@ -100,7 +101,15 @@ pub fn confirm(
                     helpful.push(candidate.scenario);
                     break;
                 }
-                Some(Effect::Persists(result)) if candidate.is_suspect => {
+                Some(Effect::Persists(result)) if candidate.suspicion.is_some() => {
+                    for statement in explanation
+                        .cause
+                        .iter_mut()
+                        .filter(|it| Some(&it.text) == candidate.suspicion.as_ref())
+                    {
+                        statement.text +=
+                            &format!(" The {} also occurs without it.", incident.title);
+                    }
                     statements.push(plain(format!("{}, {result}.", candidate.condition)));
                 }
                 _ => {}
@@ -148,7 +157,7 @@ fn candidates(narrative: &Narrative<'_>, variant: &Variant, seed: Seed) -> Vec<V
                 .map(|other| Candidate {
                     condition: format!("With {} = {}", other.setting, other.value),
                     scenario: other.scenario,
-                    is_suspect: false,
+                    suspicion: None,
                 })
                 .collect(),
         );
@@ -204,7 +213,7 @@ fn without_delay(narrative: &Narrative<'_>, send: TraceEvent) -> Option<Candidat
         condition: format!("If that message to {} {arrive} at once", narrative.name(to)),
         scenario: delivered_at_once(narrative.run.scenario, &names),
         // A schedule cannot overrule a cut or a pause, so a rerun without effect does not prove that the message was on time.
-        is_suspect: false,
+        suspicion: None,
     })
 }
 
@@ -229,7 +238,7 @@ fn suggested(variant: &Variant) -> Vec<Candidate> {
             Some(Candidate {
                 condition,
                 scenario: changed,
-                is_suspect: false,
+                suspicion: None,
             })
         })
         .collect()
@@ -259,7 +268,7 @@ fn without_changes(narrative: &Narrative<'_>) -> Vec<Candidate> {
             candidates.push(Candidate {
                 condition: format!("Without \"{what}\" at {}", time(at)),
                 scenario,
-                is_suspect: false,
+                suspicion: None,
             });
         }
     }
@@ -303,7 +312,11 @@ fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
         candidates.push(Candidate {
             condition: format!("Without \"{}\"{others} at {}", fault.what, time(fault.from)),
             scenario,
-            is_suspect: narrative.suspects.contains(&fault),
+            suspicion: narrative.suspects.contains(&fault).then(|| {
+                run.session
+                    .labels()
+                    .annotate(fault_statement(fault), fault.from)
+            }),
         });
     }
     candidates

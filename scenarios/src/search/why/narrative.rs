@@ -190,15 +190,7 @@ impl<'a> Narrative<'a> {
             .collect();
         for fault in &faults[faults.len().saturating_sub(2)..] {
             let start = self.run.fault_start(fault);
-            let end = fault.to.map_or("the end".to_owned(), time);
-            self.because(
-                Some(start),
-                format!(
-                    "A fault was active from {} to {end}: {}.",
-                    time(fault.from),
-                    fault.what
-                ),
-            );
+            self.because(Some(start), fault_statement(fault));
             self.step_from_trace(start);
             self.suspects.push(fault);
         }
@@ -255,6 +247,16 @@ impl<'a> Narrative<'a> {
             ..ExplanationView::default()
         }
     }
+}
+
+/// How the cause mentions a fault.
+pub(super) fn fault_statement(fault: &FaultView) -> String {
+    let end = fault.to.map_or("the end".to_owned(), time);
+    format!(
+        "A fault was active from {} to {end}: {}.",
+        time(fault.from),
+        fault.what
+    )
 }
 
 /// A statement without an event.

@@ -110,7 +110,10 @@ impl<'a> Narrative<'a> {
             self.mention_obstacles(old_node, promotion.node, update.invoked_at, promotion.at);
         }
         let removal = *spread.key.removals(run, update).last()?;
-        self.step_change(&spread.key.key, removal);
+        // After a restart, the update may still be in the log, only not applied.
+        if !matches!(removal.handler.what, What::Boot { .. }) {
+            self.step_change(&spread.key.key, removal);
+        }
         Some(())
     }
 
