@@ -95,8 +95,8 @@ echo "Save, without overwriting anything"
 echo precious >taken.toml
 press 'qLstaken⏎' 'taken.toml exists'
 expect grep -qx precious taken.toml
-press $'\025''walk⏎' 'Saved walk.toml'
-press 'GT3}' '■ ended' '┏ 3 Operations'
+press $'\025''walk⏎' 'Saved walk.toml' 'Branches at seed 1'
+press 'qGT3}' '■ ended' '┏ 3 Operations'
 tmux resize-window -x 130 -y 42
 expect shows 'seed 1  digest'
 digest=$(screen | sed -nE '1s/.*digest ([0-9a-f]{16}).*/\1/p')

@@ -118,9 +118,9 @@ pub const REGISTRY: &[Spec] = &[
     spec(A::Follow(8), PAGES, &[K::Char('8')], "Open line 8", "open the line marked 8", None),
     spec(A::Follow(9), PAGES, &[K::Char('9')], "Open line 9", "open the line marked 9", None),
     spec(A::Baseline, &[C::Branches], &[K::Char('c')], "Compare", "put the selected branch beside the current one", Some("compare")),
-    spec(A::Rename, &[C::Branches], &[K::Char('r')], "Rename", "switch to the selected branch and name it", Some("rename")),
-    spec(A::Save, &[C::Branches], &[K::Char('s'), K::Ctrl('s')], "Save", "switch to the selected branch and save it", Some("save")),
-    spec(A::StopSweep, &[C::Sweep], &[K::Char(' ')], "Stop", "stop the sweep, or start it again", Some("stop")),
+    spec(A::Rename, &[C::Branches], &[K::Char('r')], "Rename", "name the selected branch", Some("rename")),
+    spec(A::Save, &[C::Branches], &[K::Char('s'), K::Ctrl('s')], "Save", "write the selected branch as a scenario file", Some("save")),
+    spec(A::StopSweep, &[C::Sweep], &[K::Char(' ')], "Stop", "stop the sweep, or start it again", Some("stop or restart")),
     spec(A::MoreSeeds, &[C::Sweep], &[K::Char('+'), K::Char('=')], "More seeds", "sweep ten times as many seeds", Some("more seeds")),
     // The program.
     spec(A::Copy, EXPORTING, &[K::Char('y')], "Copy", "copy the focused panel or the page as text", None),
@@ -131,10 +131,10 @@ pub const REGISTRY: &[Spec] = &[
     spec(A::Palette, SCREENS, &[K::Char(':')], "Palette", "find any action, setting or fault by name", Some("palette")),
     spec(A::Help, SCREENS, &[K::Char('?')], "Help", "explain the focused panel and list all keys", Some("help")),
     spec(A::Back, SCREENS, &[K::Esc], "Back", "stop waiting; clear the zoom, search or selection", None),
-    spec(A::Leave, SCREENS, &[K::Char('q')], "Leave", "leave the run, or the catalog", Some("leave")),
-    spec(A::Back, PAGES, &[K::Esc, K::Char('q'), K::Char('?')], "Close", "close this page", Some("close")),
+    spec(A::Leave, SCREENS, &[K::Char('q')], "Leave", "quit the run, or the catalog", Some("leave")),
+    spec(A::Back, PAGES, &[K::Esc, K::Char('q'), K::Char('?')], "Close", "clear the search, or close this page", Some("close")),
     spec(A::Back, TYPING, &[K::Esc], "Cancel", "close this without choosing", Some("cancel")),
-    spec(A::Quit, &C::ALL, &[K::Ctrl('c')], "Quit", "leave Seedbed at once", None),
+    spec(A::Quit, &C::ALL, &[K::Ctrl('c')], "Quit", "quit Seedbed at once", None),
 ];
 
 const fn spec(

@@ -34,7 +34,7 @@ pub(super) fn needs_the_end(effect: &Effect) -> bool {
             | E::Inspect(_)
             | E::Compare(_)
             | E::Search(..)
-            | E::Save(_)
+            | E::Save(..)
     )
 }
 
@@ -152,7 +152,10 @@ impl Host {
             Effect::Search(panel, filter) => {
                 (Work::Command, search(lab, finished(), panel, filter))
             }
-            Effect::Save(file) => (Work::Command, save(lab, opener, finished(), file)),
+            Effect::Save(branch, file) => {
+                let finished = (branch == lab.branches.current).then(finished);
+                (Work::Command, save(lab, branch, opener, finished, file))
+            }
             Effect::Explain(incident) => {
                 // Reruns would run the correct code, and so explain another run.
                 let stages = if opener.has_bug() {
@@ -247,20 +250,30 @@ fn list_settings(lab: &Lab) -> Slices {
     })
 }
 
-fn save(lab: &Lab, opener: Opener, finished: Box<dyn Session>, file: String) -> Slices {
-    let variant = lab.branches.current().variant.clone();
+/// A branch without a `finished` run is replayed first.
+fn save(
+    lab: &Lab,
+    branch: usize,
+    opener: Opener,
+    finished: Option<Box<dyn Session>>,
+    file: String,
+) -> Slices {
+    let (variant, seed) = (lab.branches.all[branch].variant.clone(), lab.view.seed);
     let changes: Vec<String> = lab
         .branches
-        .changes(lab.branches.current)
+        .changes(branch)
         .iter()
         .map(|it| it.description.clone())
         .collect();
-    once(move |_| {
+    once(move |reporter| {
         if opener.has_bug() {
             return Err("A scenario file cannot hold this exercise's planted bug.".to_owned());
         }
+        let finished =
+            finished.map_or_else(|| opener.replay(&variant, seed, Goal::End, reporter), Ok)?;
         let text = variant.to_file(&file, &*finished, &changes);
         Ok(Message::Save {
+            branch,
             file,
             text,
             digest: finished.digest(),

@@ -253,11 +253,16 @@ impl Host {
                 receive(&mut self.model, reply);
                 self.look_ahead(runs::UNASKED_STEPS_MAX);
             }
-            Message::Save { file, text, digest } => {
+            Message::Save {
+                branch,
+                file,
+                text,
+                digest,
+            } => {
                 let saved = self.platform.save(&file, text.as_bytes());
                 receive(
                     &mut self.model,
-                    saved.map_or_else(Reply::Refused, |()| Reply::Saved(file, digest)),
+                    saved.map_or_else(Reply::Refused, |()| Reply::Saved(branch, file, digest)),
                 );
             }
             Message::Finished(session, outcome) => {

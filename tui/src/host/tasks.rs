@@ -23,6 +23,7 @@ pub(super) enum Message {
     Finished(Box<dyn Session>, Outcome),
     /// A scenario file to write, and the digest that it replays to.
     Save {
+        branch: usize,
         file: String,
         text: String,
         digest: u64,

@@ -16,7 +16,7 @@ pub use draw::draw;
 use seedbed_sim::{NodeId, Span};
 
 use crate::actions::{self, Action};
-use crate::model::{Command, Lab, Model};
+use crate::model::{Command, Lab, Model, Overlay};
 use crate::text::{Pattern, parse_span};
 
 /// An open menu.
@@ -32,8 +32,8 @@ pub struct Menu {
     pub selected: usize,
     /// Which random variant of the selected fault is proposed.
     pub variant: u64,
-    /// The menu that led here.
-    pub previous: Option<Box<Menu>>,
+    /// The menu or page that led here.
+    pub previous: Option<Box<Overlay>>,
 }
 
 /// What a menu is for.
@@ -73,10 +73,10 @@ pub enum MenuKind {
     Panels,
     /// The search text of the focused panel.
     Search,
-    /// The current branch's name.
-    Rename,
+    /// The name of the branch with this index.
+    Rename(usize),
     /// The file to save it as.
-    Save,
+    Save(usize),
     /// Whether to leave the run.
     Leave,
 }
@@ -177,8 +177,8 @@ impl MenuKind {
             Self::Speed => navigation::speeds(typed),
             Self::Panels => matching(navigation::panels(model, lab), typed),
             Self::Search => vec![navigation::search(lab, typed)],
-            Self::Rename => vec![navigation::rename(typed)],
-            Self::Save => vec![navigation::save(lab, typed)],
+            Self::Rename(branch) => vec![navigation::rename(*branch, typed)],
+            Self::Save(branch) => vec![navigation::save(lab, *branch, typed)],
             Self::Leave => matching(navigation::leave(lab), typed),
         }
     }
@@ -208,8 +208,11 @@ impl MenuKind {
             Self::Speed => "Virtual time per second · choose or type a time".to_owned(),
             Self::Panels => "Panels that stay on the screen".to_owned(),
             Self::Search => format!("Search {}", lab.focus.panel().title),
-            Self::Rename => "Name this branch".to_owned(),
-            Self::Save => "Save this branch · type a file name".to_owned(),
+            Self::Rename(branch) => format!("Name {}", navigation::branch_label(lab, *branch)),
+            Self::Save(branch) => format!(
+                "Save {} · type a file name",
+                navigation::branch_label(lab, *branch)
+            ),
             Self::Leave => "Leave this run?".to_owned(),
         }
     }

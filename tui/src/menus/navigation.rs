@@ -3,7 +3,6 @@
 use seedbed_sim::{EventId, Instant, Span};
 
 use super::{Item, MenuKind, matching, typed_span};
-use crate::actions::Action;
 use crate::layout;
 use crate::model::{Command, Goal, Lab, Model, SPEEDS};
 use crate::panels::{self, Panel, PanelId};
@@ -104,18 +103,26 @@ pub(super) fn search(lab: &Lab, typed: &str) -> Item {
     })
 }
 
-pub(super) fn rename(typed: &str) -> Item {
+pub(super) fn branch_label(lab: &Lab, branch: usize) -> String {
+    if branch == lab.branches.current {
+        "this branch".to_owned()
+    } else {
+        format!("branch {}", branch + 1)
+    }
+}
+
+pub(super) fn rename(branch: usize, typed: &str) -> Item {
     match typed {
         "" => Item::new("Keep the name", Command::Cancel),
         _ => Item::new(
             format!("Call it {typed}"),
-            Command::Rename(typed.to_owned()),
+            Command::Rename(branch, typed.to_owned()),
         ),
     }
 }
 
-pub(super) fn save(lab: &Lab, typed: &str) -> Item {
-    if let (Some(file), "") = (&lab.branches.current().saved_as, typed) {
+pub(super) fn save(lab: &Lab, branch: usize, typed: &str) -> Item {
+    if let (Some(file), "") = (&lab.branches.all[branch].saved_as, typed) {
         return Item::new(format!("Already saved as {file}"), Command::Cancel)
             .detail("Type a name to save another copy.");
     }
@@ -128,11 +135,11 @@ pub(super) fn save(lab: &Lab, typed: &str) -> Item {
                 .rsplit(['/', '\\'])
                 .next()
                 .unwrap_or_default();
-            text::file_stem(&format!("{scenario} {}", lab.branches.current().name)) + ".toml"
+            text::file_stem(&format!("{scenario} {}", lab.branches.all[branch].name)) + ".toml"
         }
         _ => format!("{}.toml", typed.trim_end_matches(".toml")),
     };
-    Item::new(format!("Save as {file}"), Command::Save(file)).detail(format!(
+    Item::new(format!("Save as {file}"), Command::Save(branch, file)).detail(format!(
         "A scenario file with all changes of this branch. At seed {}, it replays this run.",
         lab.view.seed
     ))
@@ -149,18 +156,11 @@ pub(super) fn leave(lab: &Lab) -> Vec<Item> {
     }
     let mut items = vec![Item::new("No, stay", Command::Cancel), leave];
     for index in unsaved {
-        if index == lab.branches.current {
-            items.insert(
-                2,
-                Item::new("Save this branch", Command::Menu(MenuKind::Save)),
-            );
-        } else {
-            let title = format!("Save branch {}", index + 1);
-            items.push(
-                Item::new(title, Command::InBranch(index, Action::Save))
-                    .note(&*lab.branches.all[index].name),
-            );
-        }
+        let title = format!("Save {}", branch_label(lab, index));
+        items.push(
+            Item::new(title, Command::Menu(MenuKind::Save(index)))
+                .note(&*lab.branches.all[index].name),
+        );
     }
     items
 }

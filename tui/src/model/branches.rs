@@ -22,6 +22,8 @@ pub struct Branches {
 pub struct Branch {
     /// The description of its change, until the user renames it.
     pub name: String,
+    /// Whether the user has named it, and so cares about it.
+    pub is_named: bool,
     /// Its scenario.
     pub variant: Variant,
     /// How it was made; `None` for the original.
@@ -68,6 +70,7 @@ impl Branch {
             origin,
             anomalies: None,
             served: 0,
+            is_named: false,
             saved_as: None,
         }
     }
@@ -163,11 +166,14 @@ impl Branches {
         changes.iter().all(|it| matches!(it.change, Change::Set(_)))
     }
 
-    /// The branches that hold changes that no file has.
+    /// The branches that hold changes that no file has. An unnamed one on the way to another does not count.
     pub fn unsaved(&self) -> Vec<usize> {
         let is_leaf = |index| self.all.iter().all(|it| it.parent() != Some(index));
         (1..self.all.len())
-            .filter(|index| self.all[*index].saved_as.is_none() && is_leaf(*index))
+            .filter(|index| {
+                self.all[*index].saved_as.is_none()
+                    && (self.all[*index].is_named || is_leaf(*index))
+            })
             .collect()
     }
 }

@@ -24,18 +24,16 @@ pub enum Command {
     Inspect(EventId),
     /// Switch to the branch with this index.
     Switch(usize),
-    /// Switch to the branch with this index, and then perform an action.
-    InBranch(usize, Action),
     /// Start again with this seed.
     Seed(u64),
     /// Play this much virtual time per second.
     Speed(Span),
     /// Keep a panel on the screen, or remove it.
     TogglePanel(PanelId),
-    /// Name the current branch.
-    Rename(String),
-    /// Save the current branch under this file name.
-    Save(String),
+    /// Name the branch with this index.
+    Rename(usize, String),
+    /// Save the branch with this index under this file name.
+    Save(usize, String),
     /// Filter the focused panel.
     Search(String),
     /// Leave the run without asking again.

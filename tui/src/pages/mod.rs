@@ -87,7 +87,7 @@ impl Page {
             (PageKind::Event(event), _) => why::write_event(event, &mut document),
             (PageKind::Why, Some(lab)) => why::write(model, lab, &mut document),
             (PageKind::Branches, Some(lab)) => branches::write(model, lab, &mut document),
-            (PageKind::Sweep, Some(lab)) => sweep::write(model, lab, &mut document),
+            (PageKind::Sweep, Some(lab)) => sweep::write(model, lab, &self.filter, &mut document),
             (_, None) => {}
         }
         let frame = if is_table {

@@ -8,7 +8,7 @@ use crate::panels::bars;
 use crate::text;
 use crate::theme::Tint;
 
-pub(super) fn write(model: &Model, lab: &Lab, document: &mut Document) {
+pub(super) fn write(model: &Model, lab: &Lab, filter: &str, document: &mut Document) {
     document.title = format!("Sweep · {}", lab.branches.current().name);
     let Some(sweep) = &lab.sweep else {
         return;
@@ -28,6 +28,15 @@ pub(super) fn write(model: &Model, lab: &Lab, document: &mut Document) {
             Tint::Strong,
         ),
     ]);
+    // The page lists only a few seeds, but a search can name any.
+    if let Ok(seed) = filter.trim_start_matches("seed").trim().parse() {
+        document.link(
+            "",
+            &format!("Open seed {seed}"),
+            Tint::Plain,
+            Command::Seed(seed),
+        );
+    }
     if sweep.finished == 0 {
         return;
     }

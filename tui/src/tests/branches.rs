@@ -231,7 +231,7 @@ fn a_saved_branch_replays_to_the_same_digest_and_meets_its_expectations() {
         .press(&[Key::Ctrl('s')])
         .type_keys("⏎")
         .shows("Saved 5-3-mine.toml");
-    driven.type_keys("GY");
+    driven.type_keys("⎋GY");
     let outside = driven.outside.borrow();
     assert!(
         outside
@@ -288,17 +288,27 @@ fn a_sweep_counts_as_the_command_does_and_opens_its_shortest_failing_seed() {
         .shows("! 1 anomaly");
     assert_eq!(driven.lab().view.seed, failing.iter().min().unwrap().1);
     driven.type_keys("AW").shows("No seed has violated");
+    assert_eq!(driven.type_keys("/seed 42⏎⏎").lab().view.seed, 42);
 }
 
 #[test]
 fn saving_and_naming_reach_a_branch_that_is_not_the_current_one() {
     let mut driven = Driven::at("ddia/5-3", 30, SMALL);
-    driven.type_keys("AucLkrcure⏎");
+    driven.type_keys("AcLks⎋rcure⏎").shows("Branches at seed 1");
     assert_eq!(driven.lab().branches.all[1].name, "cure");
-    driven.type_keys("uq").hides("Save this branch");
-    driven.type_keys("branch 2⏎⏎").shows("Saved 5-3-cure.toml");
-    driven.type_keys("Ljs⏎").shows("Saved 5-3-crash-leader");
+    assert_eq!(driven.lab().branches.current, 2);
+    driven
+        .type_keys("⎋uuq")
+        .shows("discards 2 branches")
+        .hides("Save this branch");
+    driven
+        .type_keys("branch 2⏎⏎")
+        .shows("Saved 5-3-cure.toml")
+        .shows("discards 1 branch");
+    driven.type_keys("⎋Ljjs⏎").shows("Saved 5-3-crash-leader");
     assert!(driven.lab().branches.unsaved().is_empty());
+    let digest = format!("{:016x}", driven.type_keys("3G").digest());
+    assert!(driven.outside.borrow().files[1].1.contains(&digest));
 }
 
 #[test]
@@ -320,4 +330,12 @@ fn a_refused_setting_names_the_table_that_it_makes_invalid() {
     Driven::new("ddia/5-3", LARGE)
         .type_keys(":duration=500ms⏎")
         .shows("step.3");
+}
+
+#[test]
+fn a_follower_is_not_behind_the_log_of_a_deposed_leader() {
+    let mut driven = Driven::at("failover/lost-writes", 101, LARGE);
+    driven.type_keys("x⏎xfollower-2⏎@1900⏎");
+    assert!(driven.node("leader").written > driven.node("follower-1").applied);
+    assert_eq!(driven.node("follower-1").lag_entries, Some(0));
 }

@@ -84,7 +84,10 @@ fn leaving_asks_first() {
         .type_keys("cq")
         .shows("discards 1 branch")
         .type_keys("↓↓⏎⏎")
-        .shows("Saved");
+        .shows("Saved")
+        .shows("Leave this run?")
+        .hides("discards")
+        .type_keys("⎋");
     assert_eq!(driven.host.send(Input::Key('q'.into())), Flow::Leave);
     driven.open("ddia/5-3").type_keys("cqn⏎⎋y");
     assert_eq!(driven.host.send(Input::Key(Key::Enter)), Flow::Leave);

@@ -84,8 +84,8 @@ pub enum Effect {
     ListSettings,
     /// Propose a fault of a kind for a node: the variant with this number.
     Propose(&'static Kind, NodeId, u64),
-    /// Save the current branch under this name.
-    Save(String),
+    /// Save the branch with this index under this name.
+    Save(usize, String),
     /// Put this text on the clipboard.
     Copy(String),
     /// Save a picture of the open page or the focused panel.
@@ -189,11 +189,8 @@ fn perform(model: &mut Model, action: Action) -> Reaction {
         Action::Help => overlays::open_page(model, PageKind::Help),
         Action::Palette => overlays::open_menu(model, MenuKind::Palette),
         Action::Setting => overlays::open_menu(model, MenuKind::Settings),
-        Action::Rename | Action::Save => match overlays::other_selected_branch(model) {
-            Some(branch) => run(model, Command::InBranch(branch, action)),
-            None if action == Action::Save => overlays::open_menu(model, MenuKind::Save),
-            None => overlays::open_menu(model, MenuKind::Rename),
-        },
+        Action::Rename => overlays::open_branch_menu(model, MenuKind::Rename),
+        Action::Save => overlays::open_branch_menu(model, MenuKind::Save),
         Action::Message if lab(model)?.view.in_flight.is_empty() => {
             Err("No message is in flight.".to_owned())
         }
@@ -242,10 +239,12 @@ fn run(model: &mut Model, command: Command) -> Reaction {
         Command::Do(_)
             | Command::Menu(_)
             | Command::Change(_)
-            | Command::Save(_)
+            | Command::Save(..)
+            | Command::Rename(..)
             | Command::TogglePanel(_)
             | Command::Inspect(_)
             | Command::Refuse(_)
+            | Command::Cancel
     );
     if !keeps_overlay {
         model.overlay = None;
@@ -260,14 +259,9 @@ fn run(model: &mut Model, command: Command) -> Reaction {
         Command::ShowEvent(event, caption) => return time::show_event(model, event, caption),
         Command::Inspect(event) => return Ok(vec![Effect::Inspect(event)]),
         Command::Switch(branch) => return changes::switch(lab(model)?, branch),
-        Command::InBranch(branch, action) => {
-            let mut effects = changes::switch(lab(model)?, branch)?;
-            effects.push(Effect::AfterLookahead(action));
-            return Ok(effects);
-        }
         Command::Seed(seed) => return time::reseed(lab(model)?, seed),
         Command::TogglePanel(panel) => return panels::toggle(model, panel),
-        Command::Save(file) => return Ok(vec![Effect::Save(file)]),
+        Command::Save(branch, file) => return Ok(vec![Effect::Save(branch, file)]),
         Command::Search(filter) => return lists::search(lab(model)?, filter),
         Command::Refuse(why) => return Err(why),
         Command::Discard if model.parent == Parent::Catalog && model.lab.is_some() => {
@@ -281,8 +275,12 @@ fn run(model: &mut Model, command: Command) -> Reaction {
             return Ok(vec![Effect::Quit]);
         }
         Command::Speed(speed) => lab(model)?.speed = speed,
-        Command::Rename(name) => lab(model)?.branches.current_mut().name = name,
-        Command::Cancel => {}
+        Command::Rename(index, name) => {
+            let branch = &mut lab(model)?.branches.all[index];
+            (branch.name, branch.is_named) = (name, true);
+            overlays::finish_menu(model);
+        }
+        Command::Cancel => overlays::finish_menu(model),
     }
     NOTHING
 }
@@ -291,7 +289,7 @@ fn run(model: &mut Model, command: Command) -> Reaction {
 fn back(model: &mut Model) -> Reaction {
     match (model.overlay.take(), &mut model.lab) {
         (Some(Overlay::Menu(menu)), _) => {
-            model.overlay = menu.previous.map(|it| Overlay::Menu(*it));
+            model.overlay = menu.previous.map(|it| *it);
         }
         (Some(Overlay::Page(page)), _) if page.is_searched() => {
             return overlays::open_page(model, page.kind);

@@ -17,14 +17,28 @@ pub(super) fn open_menu(model: &mut Model, kind: MenuKind) -> Reaction {
     let needs_settings = matches!(kind, MenuKind::Palette | MenuKind::Settings)
         && model.lab.as_ref().is_some_and(|lab| lab.settings.is_none());
     let mut menu = Menu::new(kind, model);
-    if let Some(Overlay::Menu(previous)) = model.overlay.take() {
-        menu.previous = Some(Box::new(previous));
-    }
+    menu.previous = model.overlay.take().map(Box::new);
     model.overlay = Some(Overlay::Menu(menu));
     if needs_settings {
         return Ok(vec![Effect::ListSettings]);
     }
     propose(model)
+}
+
+/// Opens a menu for the branch under the cursor, or else for the current one.
+pub(super) fn open_branch_menu(model: &mut Model, kind: fn(usize) -> MenuKind) -> Reaction {
+    let branch = other_selected_branch(model).unwrap_or(lab(model)?.branches.current);
+    open_menu(model, kind(branch))
+}
+
+/// Closes what is open, and returns to the page or the question that led to it.
+pub(super) fn finish_menu(model: &mut Model) {
+    if let Some(Overlay::Menu(menu)) = model.overlay.take() {
+        model.overlay = menu.previous.map(|previous| match *previous {
+            Overlay::Menu(question) => Overlay::Menu(Menu::new(question.kind, model)),
+            page @ Overlay::Page(_) => page,
+        });
+    }
 }
 
 pub(super) fn refresh_menu(model: &mut Model) {
@@ -97,9 +111,16 @@ pub(super) fn open_page_at(model: &mut Model, kind: PageKind, link: usize) {
     model.overlay = Some(Overlay::Page(page));
 }
 
-/// The background work that fills the open page. Closing the page stops it.
+/// The background work that fills the open page. Closing the page stops it; covering it with a menu does not.
 pub(super) fn work_of_page(model: &Model) -> Option<Work> {
-    match model.page()?.kind {
+    let mut overlay = model.overlay.as_ref()?;
+    let page = loop {
+        match overlay {
+            Overlay::Menu(menu) => overlay = menu.previous.as_deref()?,
+            Overlay::Page(page) => break page,
+        }
+    };
+    match page.kind {
         PageKind::Why => Some(Work::Explanation),
         PageKind::Branches => Some(Work::Comparison),
         PageKind::Sweep => Some(Work::Sweep),
@@ -156,7 +177,7 @@ pub(super) fn branches(model: &mut Model) -> Reaction {
 }
 
 /// The branch under the cursor on the page of branches, unless it is the current one.
-pub(super) fn other_selected_branch(model: &Model) -> Option<usize> {
+fn other_selected_branch(model: &Model) -> Option<usize> {
     let (page, lab) = (model.page()?, model.lab.as_ref()?);
     match page.lay_out(model).0.links.get(page.selected)?.command {
         Command::Switch(branch) if branch != lab.branches.current => Some(branch),

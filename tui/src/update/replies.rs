@@ -41,8 +41,8 @@ pub enum Reply {
     Settings(Vec<SettingView>),
     /// A fault of this kind and its description, if it applies to the selected node.
     Proposed(&'static Kind, Option<(Fault, String)>),
-    /// The current branch was saved as this file, which replays to this digest.
-    Saved(String, u64),
+    /// The branch with this index was saved as this file, which replays to this digest.
+    Saved(usize, String, u64),
     /// Something was done.
     Done(String),
     /// Something could not be done.
@@ -133,13 +133,13 @@ pub fn receive(model: &mut Model, reply: Reply) {
             overlays::refresh_menu(model);
         }
         (Reply::Proposed(kind, proposal), Some(_)) => proposed(model, kind, proposal),
-        (Reply::Saved(file, digest), Some(lab)) => {
+        (Reply::Saved(branch, file, digest), Some(lab)) => {
             let text = format!(
                 "✓ Saved {file}. Seed {} replays to digest {digest:016x}.",
                 lab.view.seed
             );
-            lab.branches.current_mut().saved_as = Some(file);
-            model.overlay = None;
+            lab.branches.all[branch].saved_as = Some(file);
+            overlays::finish_menu(model);
             model.notify(Tint::Good, text);
         }
     }
