@@ -133,9 +133,28 @@ impl Case {
         why::trace(self.variant.scenario(), &*self.run, incident)
     }
 
+    fn incident(&self, title: &str) -> &IncidentView {
+        self.incidents
+            .iter()
+            .find(|it| it.title == title)
+            .expect(title)
+    }
+
     fn first_cause(&self, title: &str) -> String {
-        let incident = self.incidents.iter().find(|it| it.title == title);
-        self.trace(incident.expect(title)).cause.remove(0).text
+        self.trace(self.incident(title)).cause.remove(0).text
+    }
+
+    fn minimised(&self, incident: &IncidentView, progress: why::Progress<'_>) -> ExplanationView {
+        let mut explanation = ExplanationView::default();
+        why::minimise(
+            &self.variant,
+            SEED,
+            &*self.run,
+            incident,
+            &mut explanation,
+            progress,
+        );
+        explanation
     }
 
     fn confirmed(&self, incident: &IncidentView) -> ExplanationView {
@@ -372,11 +391,7 @@ fn replicas_that_had_no_time_to_compare_their_data_have_not_diverged() {
 fn an_outage_that_the_client_sits_out_begins_with_its_request() {
     let pause = r#"fault+={ at = "549ms", until = "750ms", kind = "pause", node = "us-2" }"#;
     let case = Case::new("quorum/two-clusters", &[pause]);
-    let outage = case
-        .incidents
-        .iter()
-        .find(|it| it.title == "outage")
-        .unwrap();
+    let outage = case.incident("outage");
     assert_eq!(outage.at.to_string(), "550.000 ms");
     assert!(
         outage.summary.ends_with("with 1 operation tried"),
@@ -416,21 +431,14 @@ fn only_an_insertion_of_the_same_element_undoes_a_removal() {
 fn shrinking_gives_up_candidates_that_run_far_longer_than_the_original() {
     // With the default `report_every`, its 30 hours take millions of steps. Progress is reported every 10,000.
     let case = Case::new("leaders/calendar", &[]);
-    let (calls, mut explanation) = (AtomicU64::new(0), ExplanationView::default());
-    why::minimise(
-        &case.variant,
-        SEED,
-        &*case.run,
-        &case.incidents[0],
-        &mut explanation,
-        &|_, runs| {
-            assert!(
-                calls.fetch_add(1, Relaxed) < 100 + 5 * runs,
-                "after {runs} runs"
-            );
-            true
-        },
-    );
+    let calls = AtomicU64::new(0);
+    let explanation = case.minimised(&case.incidents[0], &|_, runs| {
+        assert!(
+            calls.fetch_add(1, Relaxed) < 100 + 5 * runs,
+            "after {runs} runs"
+        );
+        true
+    });
     assert!(
         explanation.minimal[0]
             .text
@@ -442,20 +450,8 @@ fn shrinking_gives_up_candidates_that_run_far_longer_than_the_original() {
 #[test]
 fn shrinking_keeps_the_replica_that_a_scripted_write_names() {
     let case = Case::new("failover/paused-leader", &[]);
-    let read = case
-        .incidents
-        .iter()
-        .find(|it| it.title == "stale read")
-        .unwrap();
-    let mut explanation = ExplanationView::default();
-    why::minimise(
-        &case.variant,
-        SEED,
-        &*case.run,
-        read,
-        &mut explanation,
-        &|_, _| true,
-    );
+    let read = case.incident("stale read");
+    let explanation = case.minimised(read, &|_, _| true);
     assert!(
         explanation.minimal[0].text.starts_with("The smallest run"),
         "{explanation:?}"
@@ -494,15 +490,7 @@ fn a_run_that_its_scenario_does_not_reproduce_gets_no_counterfactuals() {
 #[test]
 fn the_shrunk_run_is_marked_as_a_separate_run() {
     let case = Case::new("ddia/5-3", &[]);
-    let mut explanation = ExplanationView::default();
-    why::minimise(
-        &case.variant,
-        SEED,
-        &*case.run,
-        &case.incidents[0],
-        &mut explanation,
-        &|_, _| true,
-    );
+    let explanation = case.minimised(&case.incidents[0], &|_, _| true);
     let minimal = explanation.minimal;
     assert!(
         minimal[0]

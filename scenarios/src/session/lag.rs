@@ -108,14 +108,14 @@ impl LagLog {
 
     /// A replica leads in this epoch. It takes effect with the next observation.
     pub(super) fn observe_leader(&mut self, replica: usize, epoch: u64) {
-        if self.leader.is_none_or(|(latest, _)| latest < epoch)
-            && self
-                .leader
-                .replace((epoch, replica))
-                .is_some_and(|(_, previous)| previous != replica)
-        {
-            (self.failover_epoch, self.is_end_outdated) = (epoch, true);
+        match self.leader {
+            Some((latest, _)) if latest >= epoch => return,
+            Some((_, previous)) if previous != replica => {
+                (self.failover_epoch, self.is_end_outdated) = (epoch, true);
+            }
+            _ => {}
         }
+        self.leader = Some((epoch, replica));
     }
 
     /// How far a replica has written; 0 if its log may end in entries that a failover has abandoned.

@@ -33,7 +33,7 @@ pub(super) fn busy(
     })
 }
 
-/// Why quiet replicas that differ have not diverged for good, if `settle` is too short for a round of periodic repair.
+/// Why the cluster is unsettled, if `settle` is too short for a round of periodic repair. Replicas that differ may yet converge.
 pub(super) fn unfinished_repair(plan: &Plan, now: Instant) -> Option<String> {
     let (scenario, settle) = (plan.scenario.configuration_at(now), plan.scenario.settle);
     let round = scenario.cluster.protocol.family().repair_round(scenario)?;

@@ -146,19 +146,10 @@ impl Document {
                 (heading, keeps_section) = (Some(block), is_match);
             }
             if is_match || keeps_section {
-                for block in heading
-                    .take()
-                    .filter(|it| *it != block)
-                    .into_iter()
-                    .chain([block])
-                {
-                    let start = found.lines.len();
-                    found.lines.extend_from_slice(&self.lines[block.clone()]);
-                    if let Some(link) = self.links.iter().find(|it| block.contains(&it.lines.start))
-                    {
-                        found.link_from(start, &link.key, link.command.clone());
-                    }
+                if let Some(heading) = heading.take().filter(|it| *it != block) {
+                    found.copy_block(&self, heading);
                 }
+                found.copy_block(&self, block);
             }
         }
         if found.lines.is_empty() {
@@ -166,6 +157,19 @@ impl Document {
         }
         found.title = self.title;
         found
+    }
+
+    /// Appends a block of another document, with its link.
+    fn copy_block(&mut self, source: &Self, block: &Range<usize>) {
+        let start = self.lines.len();
+        self.lines.extend_from_slice(&source.lines[block.clone()]);
+        if let Some(link) = source
+            .links
+            .iter()
+            .find(|it| block.contains(&it.lines.start))
+        {
+            self.link_from(start, &link.key, link.command.clone());
+        }
     }
 
     /// The whole document as text.

@@ -29,7 +29,7 @@ struct Candidate {
     /// The start of a sentence: `With routing = leader`.
     condition: String,
     scenario: Scenario,
-    /// The statement of the cause that makes the reader expect it to help. It is then worth saying if it does not.
+    /// The statement in the cause that this change tests. Such a change is reported even if it does not help.
     suspicion: Option<String>,
 }
 

@@ -22,8 +22,10 @@ impl Narrative<'_> {
         self.unreadable_replica()
             .or_else(|| self.slow_repair())
             .or_else(|| self.slow_apply())
-            .or_else(|| self.lossy_link())
-            .or_else(|| self.slow_link())
+            .or_else(|| {
+                let links = self.used_links();
+                self.lossy_link(&links).or_else(|| self.slow_link(&links))
+            })
             .or_else(|| self.damaged_disk())?;
         self.because(None, format!("In the end, {}.", self.incident.summary));
         Some(())
@@ -119,11 +121,11 @@ impl Narrative<'_> {
         Some(())
     }
 
-    fn lossy_link(&mut self) -> Option<()> {
+    fn lossy_link(&mut self, links: &BTreeSet<(NodeId, NodeId)>) -> Option<()> {
         let network = &self.run.scenario.configuration_at(self.run.last.at).network;
-        let (percent, verb, (from, to)) = self
-            .used_links()
-            .into_iter()
+        let (percent, verb, (from, to)) = links
+            .iter()
+            .copied()
             .flat_map(|ends| {
                 let link = network.between(ends.0, ends.1);
                 [
@@ -139,13 +141,13 @@ impl Narrative<'_> {
         )))
     }
 
-    fn slow_link(&mut self) -> Option<()> {
+    fn slow_link(&mut self, links: &BTreeSet<(NodeId, NodeId)>) -> Option<()> {
         let scenario = self.run.scenario.configuration_at(self.run.last.at);
         let delay = |from, to| scenario.network.between(from, to).delay.mean();
         let round_trip = |(a, b): &(NodeId, NodeId)| delay(*a, *b) + delay(*b, *a);
-        let ends = self
-            .used_links()
-            .into_iter()
+        let ends = links
+            .iter()
+            .copied()
             .min_by_key(|it| Reverse(round_trip(it)))?;
         let timeout = scenario.cluster.client_timeout;
         (round_trip(&ends) >= timeout).then(|| self.because(None, format!(

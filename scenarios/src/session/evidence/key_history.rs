@@ -276,7 +276,7 @@ impl KeyHistory {
         self.changes.iter().filter(is_removal).collect()
     }
 
-    /// The handler from which on two replicas never agree again.
+    /// The handler after which two replicas never agree again.
     pub(crate) fn parting(&self, run: &Recording<'_>) -> Option<TraceEvent> {
         let pair = self.differing()?;
         // Clients' writes to a key may differ for a while and still converge. A row that statements compute has diverged as soon as

@@ -251,9 +251,8 @@ fn why(
         Precedence::Session => "With what ended before",
     };
     format!(
-        "{all} there was an order of all operations {order}; with this one there is none: {}, {}.",
-        did(culprit, format),
-        instead(impossible, culprit, by, format)
+        "{all} there was an order of all operations {order}; with this one there is none: {}.",
+        summary(culprit, impossible, by, format)
     )
 }
 
