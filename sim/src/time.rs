@@ -20,6 +20,8 @@ impl Span {
     pub const ZERO: Self = Self(0);
     /// The longest span there is, about 584 years.
     pub const MAX: Self = Self(u64::MAX);
+    /// The shortest span that prints in minutes, hours and days: ten minutes.
+    pub const LONG: Self = Self::from_secs(600);
 
     /// A span of `nanos` nanoseconds.
     #[inline]
@@ -73,6 +75,20 @@ impl Span {
     pub const fn saturating_mul(self, factor: u64) -> Self {
         Self(self.0.saturating_mul(factor))
     }
+
+    /// The days, hours, minutes and remainder of a long span as text. A part that is zero is `None`.
+    fn long_parts(self) -> [Option<String>; 4] {
+        const MINUTE_NANOS: u64 = 60_000_000_000;
+        let minutes = self.0 / MINUTE_NANOS;
+        let part = |count: u64, unit: &str| (count > 0).then(|| format!("{count} {unit}"));
+        let remainder = Self(self.0 % MINUTE_NANOS);
+        [
+            part(minutes / (24 * 60), "d"),
+            part(minutes / 60 % 24, "h"),
+            part(minutes % 60, "min"),
+            (remainder != Self::ZERO).then(|| remainder.to_string()),
+        ]
+    }
 }
 
 impl Add for Span {
@@ -90,9 +106,20 @@ impl AddAssign for Span {
     }
 }
 
-/// Prints with the unit a person would choose: `750 ns`, `12.5 µs`, `3.25 ms`, `2.5 s`.
+/// Prints with the unit a person would choose: `750 ns`, `12.5 µs`, `3.25 ms`, `2.5 s`. From [`Span::LONG`] on, it prints the largest
+/// unit and the next one: `3 h 30 min`, `12 d`.
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        if *self >= Self::LONG {
+            let whole_seconds = Self::from_secs(self.0 / 1_000_000_000);
+            let parts = whole_seconds.long_parts().into_iter();
+            let largest: Vec<_> = parts
+                .skip_while(Option::is_none)
+                .take(2)
+                .flatten()
+                .collect();
+            return f.pad(&largest.join(" "));
+        }
         let (unit_nanos, unit) = match self.0 {
             0..1_000 => (1, "ns"),
             1_000..1_000_000 => (1_000, "µs"),
@@ -176,14 +203,6 @@ macro_rules! instant_like {
                 Self(self.0.saturating_sub(span.0))
             }
         }
-
-        /// Prints milliseconds with three decimals, so that columns of instants line up: `12.500 ms`.
-        impl fmt::Display for $name {
-            fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-                let micros = self.0 / 1_000;
-                f.pad(&format!("{}.{:03} ms", micros / 1_000, micros % 1_000))
-            }
-        }
     };
 }
 
@@ -199,6 +218,38 @@ instant_like! {
 instant_like! {
     /// A reading of one node's wall clock: nanoseconds since the Unix epoch, as that node believes.
     WallTime
+}
+
+/// Prints milliseconds with three decimals, so that columns of instants line up: `12.500 ms`. From [`Span::LONG`] on, it prints days, hours
+/// and minutes first: `3 h 40 min 2.5 ms`.
+impl fmt::Display for Instant {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let elapsed = Span(self.0);
+        if elapsed < Span::LONG {
+            return write_millis(self.0, f);
+        }
+        let parts: Vec<_> = elapsed.long_parts().into_iter().flatten().collect();
+        f.pad(&parts.join(" "))
+    }
+}
+
+/// Prints like an [`Instant`].
+impl fmt::Display for LocalInstant {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        Instant(self.0).fmt(f)
+    }
+}
+
+/// Prints milliseconds since the Unix epoch, with three decimals.
+impl fmt::Display for WallTime {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write_millis(self.0, f)
+    }
+}
+
+fn write_millis(nanos: u64, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+    let micros = nanos / 1_000;
+    f.pad(&format!("{}.{:03} ms", micros / 1_000, micros % 1_000))
 }
 
 impl WallTime {
@@ -218,6 +269,28 @@ mod tests {
         assert_eq!(
             shown,
             ["0 ns", "750 ns", "12.5 µs", "3.25 ms", "2.5 s", "60 s"]
+        );
+    }
+
+    #[test]
+    fn long_times_print_in_minutes_hours_and_days() {
+        let spans = [599, 600, 630, 12_600, 86_460, 1_018_799, 1_036_800];
+        assert_eq!(
+            spans.map(|secs| Span::from_secs(secs).to_string()),
+            [
+                "599 s",
+                "10 min",
+                "10 min 30 s",
+                "3 h 30 min",
+                "1 d",
+                "11 d 18 h",
+                "12 d"
+            ]
+        );
+        let instants = [599_000, 13_200_002, 1_036_800_000, 1_036_812_500];
+        assert_eq!(
+            instants.map(|millis| Instant::from_millis(millis).to_string()),
+            ["599000.000 ms", "3 h 40 min 2 ms", "12 d", "12 d 12.5 s"]
         );
     }
 

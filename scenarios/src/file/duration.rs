@@ -1,11 +1,11 @@
-//! Durations as people write them: `5ms`, `1.5 s`.
+//! Durations as people write them: `5ms`, `1.5 s`, `3h`.
 
 /// The longest duration that a scenario file may speak of: 30 days, in nanoseconds.
 pub(super) const DURATION_NANOS_MAX: u64 = 30 * 24 * 60 * 60 * 1_000_000_000;
 
 /// What a duration looks like, for messages.
 pub(super) const DURATION_SHAPE: &str =
-    "a duration such as \"5ms\", with one of the units ns, us, ms, s, m";
+    "a duration such as \"5ms\", with one of the units ns, us, ms, s, m, h, d";
 
 const UNITS: &[(&str, u64)] = &[
     ("ns", 1),
@@ -15,6 +15,8 @@ const UNITS: &[(&str, u64)] = &[
     ("ms", 1_000_000),
     ("s", 1_000_000_000),
     ("m", 60_000_000_000),
+    ("h", 3_600_000_000_000),
+    ("d", 86_400_000_000_000),
 ];
 
 /// What people write for a unit that is none.
@@ -29,7 +31,14 @@ const OTHER_NAMES: &[(&str, &str)] = &[
     ("seconds", "s"),
     ("min", "m"),
     ("mins", "m"),
+    ("minute", "m"),
     ("minutes", "m"),
+    ("hr", "h"),
+    ("hrs", "h"),
+    ("hour", "h"),
+    ("hours", "h"),
+    ("day", "d"),
+    ("days", "d"),
 ];
 
 /// Why a text is no duration, in words that go on from the text: "… has no unit".
@@ -80,7 +89,17 @@ fn unit_nanos(number: &str, unit: &str) -> Result<u64, NotADuration> {
     let lower = unit.to_lowercase();
     let meant = OTHER_NAMES
         .iter()
-        .chain([("ms", "ms"), ("s", "s"), ("us", "us"), ("ns", "ns")].iter())
+        .chain(
+            [
+                ("ms", "ms"),
+                ("s", "s"),
+                ("us", "us"),
+                ("ns", "ns"),
+                ("h", "h"),
+                ("d", "d"),
+            ]
+            .iter(),
+        )
         .find(|(name, _)| *name == lower);
     Err(NotADuration {
         suggestion: meant.map(|(_, unit)| format!("{number}{unit}")),
@@ -95,13 +114,13 @@ fn scaled(number: &str, unit_nanos: u64) -> Result<u64, NotADuration> {
     if whole.is_empty() || fraction.is_empty() || fraction.contains('.') {
         return Err(malformed());
     }
-    // No unit has more than eleven decimals' worth of nanoseconds; zeros at the end say nothing.
+    // No unit has more than sixteen decimals' worth of nanoseconds; zeros at the end say nothing.
     let fraction = fraction.trim_end_matches('0');
     let too_fine = || NotADuration::because("is finer than a nanosecond");
     let decimals = u32::try_from(fraction.len()).map_err(|_| too_fine())?;
     let scale = 10_u64
         .checked_pow(decimals)
-        .filter(|scale| decimals <= 11 && *scale > 0)
+        .filter(|scale| decimals <= 16 && *scale > 0)
         .ok_or_else(too_fine)?;
     let parts: u64 = if fraction.is_empty() {
         0
@@ -136,6 +155,8 @@ mod tests {
             ("20μs", 20_000),
             ("1_000ns", 1_000),
             ("0.5m", 30_000_000_000),
+            ("3h", 3 * 3_600 * 1_000_000_000),
+            ("1.5d", 36 * 3_600 * 1_000_000_000),
             ("-3ms", -3_000_000),
             ("+3ms", 3_000_000),
             ("43200m", 30 * 86_400 * 1_000_000_000),
@@ -153,6 +174,8 @@ mod tests {
             ("soon", "is not a number with a unit", None),
             ("5", "has no unit", Some("5ms")),
             ("5 min", "is not a number with a unit", Some("5m")),
+            ("10 days", "is not a number with a unit", Some("10d")),
+            ("31d", "is longer than 30 days", None),
             ("5MS", "is not a number with a unit", Some("5ms")),
             ("1.2.3s", "is not a number with a unit", None),
             (".5s", "is not a number with a unit", None),

@@ -108,7 +108,7 @@ fn a_count_is_no_fraction_and_a_time_has_its_unit() {
     small.toml:62:11: error: `at_most` is the integer 5
        |
     62 | at_most = 5
-       |           ^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m
+       |           ^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m, h, d
     "#);
 }
 

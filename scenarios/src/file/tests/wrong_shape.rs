@@ -68,7 +68,7 @@ fn a_number_for_a_duration() {
     small.toml:3:12: error: `duration` is the integer 5
       |
     3 | duration = 5
-      |            ^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m
+      |            ^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m, h, d
     "#);
 }
 
@@ -79,7 +79,7 @@ fn a_duration_without_a_unit() {
     small.toml:3:12: error: `duration` is `2`, which has no unit
       |
     3 | duration = "2"
-      |            ^^^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m, at most 30 days
+      |            ^^^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m, h, d, at most 30 days
       |
       = help: did you mean `2ms`?
     "#);
@@ -92,7 +92,7 @@ fn a_duration_in_another_unit() {
     small.toml:3:12: error: `duration` is `2 min`, which is not a number with a unit
       |
     3 | duration = "2 min"
-      |            ^^^^^^^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m, at most 30 days
+      |            ^^^^^^^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m, h, d, at most 30 days
       |
       = help: did you mean `2m`?
     "#);
@@ -127,7 +127,7 @@ fn a_duration_above_the_longest() {
     small.toml:3:12: error: `duration` is `99999999m`, which is longer than 30 days
       |
     3 | duration = "99999999m"
-      |            ^^^^^^^^^^^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m, at most 30 days
+      |            ^^^^^^^^^^^ expected a duration such as "5ms", with one of the units ns, us, ms, s, m, h, d, at most 30 days
     "#);
 }
 
