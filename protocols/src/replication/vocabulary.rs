@@ -53,35 +53,35 @@ pub(super) fn counted(entries: u64) -> String {
 
 pub(super) fn recovered(last: LogIndex) -> String {
     match last {
-        LogIndex::ZERO => "came up with an empty log".to_owned(),
-        last => format!("came up with its log up to entry {last}"),
+        LogIndex::ZERO => "started with an empty log".to_owned(),
+        last => format!("started with its log up to entry {last}"),
     }
 }
 
 pub(super) fn dropped_torn_tail(bytes: u64) -> String {
-    format!("cut a torn tail of {bytes} bytes off its log")
+    format!("truncated a torn tail of {bytes} bytes from its log")
 }
 
 pub(super) fn asked_for_missing(after: LogIndex) -> String {
-    format!("asked for what it lacks after entry {after}")
+    format!("requested the missing entries after entry {after}")
 }
 
 pub(super) fn recognised_retry(client: impl Display, index: LogIndex) -> String {
-    format!("recognised a retry by {client}: the write is entry {index} already")
+    format!("recognised a retry from {client}: the write is already entry {index}")
 }
 
 pub(super) fn ignored_stale_write(client: impl Display, call: Call) -> String {
-    format!("ignored write {call} by {client}, which has gone on to a later one")
+    format!("ignored write {call} from {client}, which has since sent a later one")
 }
 
 pub(super) fn retried(call: Call, to: impl Display) -> String {
-    format!("sent call {call} again, to {to}")
+    format!("retried call {call} at {to}")
 }
 
 pub(super) fn gave_up(call: Call) -> String {
-    format!("gave call {call} up: no answer in time")
+    format!("gave up on call {call}: it timed out")
 }
 
 pub(super) fn late_answer(by: impl Display, call: Call) -> String {
-    format!("ignored a late answer by {by} to call {call}")
+    format!("ignored a late answer from {by} to call {call}")
 }

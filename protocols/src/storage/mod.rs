@@ -236,7 +236,7 @@ pub enum EngineError {
         from: Lsn,
     },
     /// The slice is of another engine or of another version.
-    #[error("the slice is {found}; this engine takes {expected}")]
+    #[error("the log is in {found}, but this engine reads {expected}")]
     LogForeign {
         /// What it is.
         found: String,

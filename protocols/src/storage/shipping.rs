@@ -66,8 +66,8 @@ impl LogSlice {
         }
         if (self.magic, self.version) != (kind.magic, kind.version) {
             return Err(EngineError::LogForeign {
-                found: format!("\"{}\" version {}", self.magic.escape_ascii(), self.version),
-                expected: format!("\"{}\" version {}", kind.magic.escape_ascii(), kind.version),
+                found: format_name(self.magic, self.version),
+                expected: format_name(kind.magic, kind.version),
             });
         }
         if self.from > end {
@@ -88,6 +88,21 @@ impl LogSlice {
         hasher.update(&self.bytes);
         hasher.finalize()
     }
+}
+
+/// `the lsm format (version 1)`: a log format, named after the engine that writes it.
+fn format_name(magic: [u8; 8], version: u32) -> String {
+    let engine = match &magic {
+        b"seedblog" => "log",
+        b"seedhash" => "hash",
+        b"seedblsw" => "lsm",
+        b"seedredo" => "btree",
+        _ => {
+            let magic = magic.escape_ascii();
+            return format!("an unknown format (\"{magic}\", version {version})");
+        }
+    };
+    format!("the {engine} format (version {version})")
 }
 
 /// Batches one after the other, each behind its length (u32, little-endian): the bytes of a slice of an engine whose log

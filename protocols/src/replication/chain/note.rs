@@ -1,4 +1,4 @@
-//! The meanings that nodes mark for their audience.
+//! The events that nodes record in the trace.
 
 use std::fmt;
 
@@ -8,7 +8,7 @@ use super::members::Role;
 use crate::replication::log::{Call, Epoch, LogIndex};
 use crate::replication::vocabulary::{self, counted, kinds};
 
-/// A meaning. It prints as a sentence without its subject, which is the node: `is the tail in epoch 2`.
+/// An event. It prints as a sentence without its subject, which is the node: `is the tail in epoch 2`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Note {
     /// A replica came up, and recovered. It serves once it has heard who is in the chain.
@@ -161,23 +161,26 @@ impl Note {
             Self::AskedForMissing { after } => vocabulary::asked_for_missing(after),
             Self::Resends { to, after, entries } => {
                 format!(
-                    "sends {} {} after entry {after}",
+                    "resends {1} after entry {after} to {0}",
                     name(to),
                     counted(entries)
                 )
             }
             Self::Rewound { to, entries } => format!(
-                "cut off {} after entry {to}, which the chain does not have",
+                "truncated {} after entry {to}, which the chain does not have",
                 counted(entries)
             ),
             Self::IgnoredPast { from, epoch } => {
-                format!("ignored {}, which is in the past epoch {epoch}", name(from))
+                format!(
+                    "ignored a message from {} with the old epoch {epoch}",
+                    name(from)
+                )
             }
             Self::LeaseIsOver { client } => {
-                format!("did not answer {}: its lease is over", name(client))
+                format!("did not answer {}: its lease has expired", name(client))
             }
             Self::AskedTail { client } => format!(
-                "asked the tail for {}: the key is being written",
+                "consulted the tail for a read by {}: the key has a write in progress",
                 name(client)
             ),
             Self::RecognisedRetry { client, index } => {
@@ -187,12 +190,15 @@ impl Note {
                 vocabulary::ignored_stale_write(name(client), call)
             }
             Self::RefusedWriteInWait { client } => format!(
-                "refused a write by {}: too many are on their way",
+                "refused a write from {}: too many writes are in progress",
                 name(client)
             ),
-            Self::Founded { members } => format!("made a chain of {members}"),
+            Self::Founded { members } => format!(
+                "formed a chain of {}",
+                vocabulary::amount(members, "replica")
+            ),
             Self::TookOut { replica, epoch } => format!(
-                "took {} out, which was silent: epoch {epoch} begins",
+                "removed the unresponsive {} from the chain: epoch {epoch} begins",
                 name(replica)
             ),
             Self::Added { replica, epoch } => {

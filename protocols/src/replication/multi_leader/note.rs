@@ -1,4 +1,4 @@
-//! Events that nodes report to their audience.
+//! The events that nodes record in the trace.
 
 use std::fmt;
 use std::sync::Arc;
@@ -115,18 +115,18 @@ impl Note {
             }
             Self::Waits { key, leader } => {
                 let (key, leader) = (text(key), name(*leader));
-                format!("holds the change of {key} by {leader} back, until those before it arrive")
+                format!("buffers {leader}'s change to {key} until it can be applied in order")
             }
             Self::SendsAgain { replica, changes } => {
                 format!(
-                    "sent {} to {}, which lacks them",
-                    amount(*changes, "change"),
+                    "resent {} to {}",
+                    amount(*changes, "missing change"),
                     name(*replica)
                 )
             }
             Self::SendsCopy { replica, records } => {
                 let records = amount(*records, "record");
-                format!("sent a copy of all {records} to {}", name(*replica))
+                format!("sent a full copy ({records}) to {}", name(*replica))
             }
             Self::TookCopy { from, records } => {
                 format!(
@@ -135,7 +135,9 @@ impl Note {
                     name(*from)
                 )
             }
-            Self::Refused { key, why } => format!("refused to write {}: {why}", text(key)),
+            Self::Refused { key, why } => {
+                format!("refused to write {}: {}", text(key), refusal_text(why))
+            }
             Self::Retried { call, to } => vocabulary::retried(*call, name(*to)),
             Self::GaveUp { call } => vocabulary::gave_up(*call),
             Self::LateAnswer { call, by } => vocabulary::late_answer(name(*by), *call),
@@ -143,8 +145,20 @@ impl Note {
     }
 }
 
+/// The wording of a reason in [`Note::Refused`]. The reasons themselves are part of a run's digest, so they never change.
+fn refusal_text(why: &str) -> &str {
+    match why {
+        "another leader writes it" => "another leader has a conflicting write",
+        "another leader was first" => "a concurrent write at another leader takes priority",
+        "a leader does not answer" => "another leader did not answer in time",
+        "it has another value" => "it does not hold the expected value",
+        "it is no text" => "the value is not UTF-8 text",
+        other => other,
+    }
+}
+
 impl Conflict {
-    /// `keeps "C" and discards "B" of leader-1: the last write wins`.
+    /// `keeps "C" and discards "B" from leader-1: the last write wins`.
     pub fn in_words<N: fmt::Display>(&self, rule: Conflicts, name: impl Fn(NodeId) -> N) -> String {
         let value = |value: &Option<Bytes>| match value {
             Some(value) => format!("{:?}", String::from_utf8_lossy(value)),
@@ -159,17 +173,17 @@ impl Conflict {
         };
         let discarded = self.discarded.iter();
         let discarded =
-            discarded.map(|it: &Version| format!("{} of {}", value(&it.value), name(it.leader)));
+            discarded.map(|it: &Version| format!("{} from {}", value(&it.value), name(it.leader)));
         let discarded = discarded.collect::<Vec<_>>().join(" and ");
         let why = match rule {
             _ if self.loses_later_write => "which was written later, but has an earlier timestamp",
             Conflicts::LastWriteWins => "the last write wins",
-            Conflicts::HighestReplica => "the last leader of the cluster wins",
+            Conflicts::HighestReplica => "the leader listed last wins",
             Conflicts::Merge => "values are merged",
             Conflicts::Siblings => "both stay until the next write",
             Conflicts::Edits => "texts are merged",
-            Conflicts::Handler => "the handler says so",
-            Conflicts::LastReceived => "what arrives last stays",
+            Conflicts::Handler => "the handler decides",
+            Conflicts::LastReceived => "the last write to arrive wins",
         };
         match discarded.is_empty() {
             true => format!("keeps {kept} ({why})"),

@@ -1,4 +1,4 @@
-//! The meanings that nodes mark for their audience.
+//! The events that nodes record in the trace.
 
 use std::fmt;
 
@@ -7,7 +7,7 @@ use seedbed_sim::{NodeId, Span};
 use crate::replication::log::{Call, Epoch, LogIndex};
 use crate::replication::vocabulary::{self, counted, kinds};
 
-/// A meaning. It prints as a sentence without its subject, which is the node: `caught up at entry 17`.
+/// An event. It prints as a sentence without its subject, which is the node: `caught up at entry 17`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Note {
     /// A replica came up, recovered, and serves.
@@ -241,7 +241,7 @@ pub enum Note {
         /// How many had no room there, and are gone.
         thrown_away: u64,
     },
-    /// A replica has cancelled a read that took long, since it was in the way of the log.
+    /// A replica has cancelled a read that took long, since it was blocking replication.
     CancelledRead {
         /// Whose it was.
         client: NodeId,
@@ -332,7 +332,7 @@ impl Note {
         match *self {
             Self::Recovered { last, replayed: 0 } => vocabulary::recovered(last),
             Self::Recovered { last, replayed } => format!(
-                "{}, and applied {} again",
+                "{}, and replayed {}",
                 vocabulary::recovered(last),
                 counted(replayed)
             ),
@@ -341,13 +341,17 @@ impl Note {
             Self::CatchingUp { from, to } => format!("is catching up from entry {from} to {to}"),
             Self::CaughtUp { at } => format!("caught up at entry {at}"),
             Self::IgnoredRepeatedEntries { last } => {
-                format!("ignored entries up to {last}, which it has already")
+                format!("ignored entries up to {last}, which it already has")
             }
             Self::IgnoredStaleLeader { epoch } => {
-                format!("ignored a leader of the past epoch {epoch}")
+                format!("ignored a leader of the old epoch {epoch}")
             }
             Self::FollowerBehind { follower, entries } => {
-                format!("found {} {} behind", name(follower), counted(entries))
+                format!(
+                    "found that {} is {} behind",
+                    name(follower),
+                    counted(entries)
+                )
             }
             Self::RecognisedRetry { client, index } => {
                 vocabulary::recognised_retry(name(client), index)
@@ -363,14 +367,15 @@ impl Note {
                 format!("votes for {} in epoch {epoch}", name(candidate))
             }
             Self::Elected { epoch, votes } => {
-                format!("is elected by {votes}, and leads in epoch {epoch}")
+                let votes = vocabulary::amount(votes, "vote");
+                format!("becomes the leader of epoch {epoch} with {votes}")
             }
             Self::Follows { leader, epoch } => {
                 format!("follows {}, the leader of epoch {epoch}", name(leader))
             }
-            Self::SteppedDown { epoch } => format!("leads no more, in epoch {epoch}"),
+            Self::SteppedDown { epoch } => format!("steps down in epoch {epoch}"),
             Self::Rewound { to, entries } => format!(
-                "cut off {} after entry {to}, which its leader does not have",
+                "truncated {} after entry {to}, which its leader does not have",
                 counted(entries)
             ),
             Self::CancelledRead { client } => format!(
@@ -381,62 +386,70 @@ impl Note {
                 entries,
                 thrown_away: 0,
             } => format!(
-                "parked {} that it cuts off",
+                "parked {} before truncating its log",
                 vocabulary::amount(entries, "write")
             ),
             Self::Parked {
                 entries,
                 thrown_away,
             } => format!(
-                "parked {} that it cuts off, and had no room for {thrown_away} more",
+                "parked {} before truncating its log, and had no room for {thrown_away} more",
                 vocabulary::amount(entries, "write")
             ),
             Self::DeclaredDead { leader, silent } => format!(
-                "has heard nothing of {} for {silent}, and takes it for dead",
+                "has not heard from {} for {silent}, and presumes it dead",
                 name(leader)
             ),
             Self::Appointed { leader, epoch } => {
                 format!("appoints {} to lead in epoch {epoch}", name(leader))
             }
             Self::RefusedToken { leader, epoch } => format!(
-                "refused what {} writes: its token {epoch} is past",
+                "refused a write from {}: its fencing token {epoch} is out of date",
                 name(leader)
             ),
             Self::TookFromPast { leader, epoch } => format!(
-                "took what {} writes, though it leads in the past epoch {epoch}",
+                "accepted a write from {}, the leader of the old epoch {epoch}",
                 name(leader)
             ),
-            Self::Shoots { leader } => format!("has the power of {} cut, to be sure", name(leader)),
+            Self::Shoots { leader } => format!(
+                "cuts the power of {} so that it cannot keep leading",
+                name(leader)
+            ),
             Self::HandsOver { to } => format!("hands over to {}", name(to)),
             Self::KeepsLeading { to } => {
                 format!("keeps leading: {} has not caught up", name(to))
             }
-            Self::ChoseNobody { answers: 0 } => "appoints nobody: no replica answers".to_owned(),
+            Self::ChoseNobody { answers: 0 } => {
+                "appoints no leader: no replica answered".to_owned()
+            }
             Self::ChoseNobody { answers } => {
-                format!("appoints nobody: {answers} answered, and that is not enough")
+                format!("appoints no leader: only {answers} answered, which is not enough")
             }
             Self::NobodyFit { answers } => {
-                format!("appoints nobody: {answers} answered, and none is fit to lead")
+                format!("appoints no leader: {answers} answered, but none is eligible")
             }
             Self::FellBack { entries } => format!(
-                "waited too long for confirmations of {}, and acknowledges alone",
+                "timed out waiting for followers to confirm {}, and falls back to asynchronous replication",
                 counted(entries)
             ),
             Self::WaitsAgain { from } => {
                 format!("waits for confirmations again, after entry {from}")
             }
             Self::RefusedWriteInWait { client } => format!(
-                "refused a write by {}: too many wait for confirmations",
+                "refused a write from {}: too many writes are awaiting confirmation",
                 name(client)
             ),
             Self::RefusedWrite { client } => {
-                format!("refused a write by {}: it is not the leader", name(client))
+                format!(
+                    "refused a write from {}: it is not the leader",
+                    name(client)
+                )
             }
             Self::Retried { call, to } => vocabulary::retried(call, name(to)),
             Self::GaveUp { call } => vocabulary::gave_up(call),
             Self::DroppedLog { to } => format!("dropped its log up to entry {to}"),
             Self::LostSlot { follower } => {
-                format!("dropped what {} needs of its log", name(follower))
+                format!("dropped log entries that {} still needs", name(follower))
             }
             Self::MakesCopy {
                 follower,
@@ -448,31 +461,36 @@ impl Note {
                 of,
                 parts,
             } => format!(
-                "goes on copying its state as of entry {of} for {}, after {parts} parts",
-                name(follower)
+                "resumes copying its state as of entry {of} for {}, after {}",
+                name(follower),
+                vocabulary::amount(parts, "part")
             ),
             Self::WantsCopy { parts: 0 } => {
-                "lacks what no log has any more, and wants a copy".to_owned()
+                "needs entries that are no longer in the log, and requests a copy of the state"
+                    .to_owned()
             }
-            Self::WantsCopy { parts } => format!("wants the rest of a copy after {parts} parts"),
+            Self::WantsCopy { parts } => format!(
+                "requests the rest of a copy, after {}",
+                vocabulary::amount(parts, "part")
+            ),
             Self::TookCopy { at } => {
-                format!("put a copy as of entry {at} in the place of all it had")
+                format!("replaced its state with a copy as of entry {at}")
             }
-            Self::TurnedTo { upstream } => format!("follows {} from here on", name(upstream)),
+            Self::TurnedTo { upstream } => format!("switches to following {}", name(upstream)),
             Self::LateAnswer { call, by } => vocabulary::late_answer(name(by), call),
             Self::StoreSilent { call } => {
-                format!("goes on with call {call}: the store of tokens is silent")
+                format!("continues call {call} without the token store, which did not answer")
             }
             Self::LetReadWait { client, position } => {
-                format!("lets a read by {} wait for entry {position}", name(client))
+                format!("makes a read by {} wait for entry {position}", name(client))
             }
             Self::TooFarBehind { client, position } => format!(
-                "told {} that it has not got to entry {position}",
+                "told {} that it has not reached entry {position}",
                 name(client)
             ),
             Self::MovedOn { from } => {
                 format!(
-                    "reads elsewhere from here on: {} kept it waiting",
+                    "switches to another follower: {} did not answer in time",
                     name(from)
                 )
             }

@@ -77,7 +77,9 @@ impl Follower {
         let applied = engine.apply_log(cx.disk(), slice);
         applied.map_err(|error| {
             let name = core.config.storage.engine;
-            Halt::Stopped(format!("the leader's log is of no use to {name}: {error}"))
+            Halt::Stopped(format!(
+                "its {name} engine cannot apply the leader's log: {error}"
+            ))
         })?;
         engine.sync(cx.disk())?;
         core.position = core.read_position(cx.disk())?;
@@ -178,7 +180,7 @@ fn repeat(
     let clashes = committed.map_err(|failure| match failure {
         // The leader could do it. So the rows here are not the leader's, and going on would hide that.
         Failure::Refused(why) => {
-            Halt::Stopped(format!("transaction {next} can't be done here: {why}"))
+            Halt::Stopped(format!("it cannot apply transaction {next}: {why}"))
         }
         Failure::Engine(error) => error.into(),
     })?;

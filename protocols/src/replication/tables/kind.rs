@@ -66,10 +66,10 @@ pub enum Unsafe {
 impl fmt::Display for Unsafe {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str(match self {
-            Self::NewIdentifier => "UUID() is another on each replica",
-            Self::AnyRows => "LIMIT takes rows in no order",
-            Self::DrawsForEachRow => "each row draws for itself, in no order",
-            Self::MovesUniqueValues => "unique values change in no order",
+            Self::NewIdentifier => "UUID() differs on each replica",
+            Self::AnyRows => "LIMIT selects rows in an undefined order",
+            Self::DrawsForEachRow => "rows get their generated values in an undefined order",
+            Self::MovesUniqueValues => "unique values change in an undefined order",
         })
     }
 }

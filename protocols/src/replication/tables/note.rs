@@ -1,4 +1,4 @@
-//! The meanings that nodes mark for their audience.
+//! The events that nodes record in the trace.
 
 use std::fmt;
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use crate::replication::vocabulary::{self, kinds};
 /// The longest record that a note quotes whole, in characters.
 const QUOTED_CHARS_MAX: usize = 160;
 
-/// A meaning. It prints as a sentence without its subject, which is the node.
+/// An event. It prints as a sentence without its subject, which is the node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Note {
     /// A replica came up, recovered, and serves.
@@ -109,9 +109,9 @@ impl Note {
         match self {
             Self::Recovered {
                 position: LogIndex::ZERO,
-            } => "came up with nothing".to_owned(),
+            } => "started with no transactions".to_owned(),
             Self::Recovered { position } => {
-                format!("came up with everything up to transaction {position}")
+                format!("started with everything up to transaction {position}")
             }
             Self::Logged {
                 position,
@@ -121,25 +121,33 @@ impl Note {
                 "logged transaction {position} in {bytes} bytes: {}",
                 shorten(&record.to_string())
             ),
-            Self::LoggedRows { unsafe_for } => format!("logs rows: {unsafe_for}"),
+            Self::LoggedRows { unsafe_for } => {
+                format!("logged rows instead of statements: {unsafe_for}")
+            }
             Self::Refused { client, why } => {
-                format!("refused a transaction of {}: {why}", name(*client))
+                format!("refused a transaction from {}: {why}", name(*client))
             }
             Self::IgnoredCopy { client, call } => {
-                format!("ignored call {call} of {}: it is an old one", name(*client))
+                format!(
+                    "ignored call {call} from {}: it is a duplicate or out of date",
+                    name(*client)
+                )
             }
             Self::WroteForItself { client } => {
-                format!("wrote for {}, and for itself alone", name(*client))
+                format!(
+                    "executed a write from {} locally, without replicating it",
+                    name(*client)
+                )
             }
             Self::Conflict { table, gave_way } => {
                 let kept = if *gave_way { "the leader's" } else { "its own" };
-                format!("had another row in {table} than the leader, and kept {kept}")
+                format!("found a row in {table} that differs from the leader's, and kept {kept}")
             }
             Self::AskedForMissing { after } => {
-                format!("asked for what it lacks after transaction {after}")
+                format!("requested the missing transactions after transaction {after}")
             }
             Self::LostFollower { follower, oldest } => format!(
-                "can't help {}: the log begins after transaction {oldest}",
+                "cannot bring {} up to date: the log begins after transaction {oldest}",
                 name(*follower)
             ),
             Self::GaveUp { call } => vocabulary::gave_up(*call),

@@ -203,7 +203,7 @@ impl Core {
     fn check_that_it_can_lead(&mut self, disk: &mut dyn Disk) -> Handled {
         let engine = self.config.storage.engine;
         if engine == EngineKind::Memory {
-            let why = "a leader in memory would know less than its followers after a restart";
+            let why = "with the memory engine, a restarted leader would be behind its followers";
             return Err(Halt::Stopped(why.to_owned()));
         }
         if self.config.settings.log == LogKind::Engine {

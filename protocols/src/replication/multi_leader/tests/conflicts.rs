@@ -61,7 +61,7 @@ fn each_rule_resolves_the_same_conflict_in_its_way() {
 #[test]
 fn a_conflict_names_what_is_discarded_and_why() {
     let cluster = title(two_leaders(Conflicts::HighestReplica));
-    let sentence = "found a conflict on title: keeps \"C\" and discards \"B\" of n0 (the last leader of the cluster wins)";
+    let sentence = "found a conflict on title: keeps \"C\" and discards \"B\" from n0 (the leader listed last wins)";
     assert_eq!(conflicts(&cluster), [sentence, sentence]);
 }
 

@@ -68,7 +68,10 @@ fn a_log_of_another_version_is_refused_by_name() {
     cluster.host.drain();
     let halts = halts(&cluster);
     assert_eq!(halts.len(), 1, "{halts:?}");
-    assert!(halts[0].contains("of no use to lsm"), "{halts:?}");
+    assert!(
+        halts[0].contains("its lsm engine cannot apply"),
+        "{halts:?}"
+    );
     assert!(halts[0].contains("version 99"), "{halts:?}");
 }
 
