@@ -4,6 +4,12 @@
 #     bash tests/lab-walk.sh target/debug/seedbed [COLUMNS LINES]
 #
 # It uses a tmux server, a configuration folder and a working directory of its own.
+#
+# A capture can show an old frame, or a frame that is half drawn from the top down. Three rules keep the walk free of races:
+#
+# - A step waits for one capture that shows all of its texts. If the previous capture already showed them, the walk fails.
+# - Values are read from that capture, never from another.
+# - A step that needs a whole frame also waits for the last line of a blank screen, or for a change in a later frame.
 set -euo pipefail
 
 seedbed=$(cd "$(dirname "$1")" && pwd)/$(basename "$1")
@@ -17,34 +23,69 @@ preferences=$XDG_CONFIG_HOME/seedbed/lab.toml
 tmux() { command tmux -S "$folder/socket" -f /dev/null -u "$@"; }
 trap 'tmux kill-server || true; rm -rf "$folder"' EXIT
 
-screen() { tmux capture-pane -p -J "$@"; }
-shows() { [[ $(screen) == *"$1"* ]]; }
-hides() { ! shows "$1"; }
-has_colour() { [[ $(screen -e) == *"8;5;$1"* ]]; }
+# Sets the terminal's modes, its text with colours, and its plain text. A single tmux command reads them at the same moment.
+modes='' styled='' screen=''
+capture() {
+    local height row
+    {
+        read -r height modes
+        styled=''
+        while ((height-- > 0)) && IFS= read -r row; do styled+=$row; done
+        screen=$(cat)
+    } < <(tmux display -p '#{pane_height} #{alternate_on}#{mouse_any_flag}#{cursor_flag}' \; capture-pane -p -e \; capture-pane -p -J)
+}
+
+# Whether the latest capture shows every text, and none of those that begin with ~.
+shows() {
+    local text
+    for text; do
+        case $text in
+        '~'*) [[ $screen != *"${text#'~'}"* ]] || return 1 ;;
+        *) [[ $screen == *"$text"* ]] || return 1 ;;
+        esac
+    done
+}
+line() { sed -n "$1p" <<<"$screen"; }
+has_colour() { [[ $styled == *"8;5;$1"* ]]; }
 has_no_colour() { ! has_colour ''; }
 has_copied() { [[ $(tmux show-buffer 2>&1) == *"$1"* ]]; }
 
-# Waits until a condition holds. The limit only keeps a failure from hanging.
-expect() {
+fail() {
+    printf '%s\n%s\n' "$1" "$screen" >&2
+    exit 1
+}
+
+# Checks a condition that must hold already.
+check() { "$@" || fail "expected: $*"; }
+
+# Captures the terminal until a condition holds. The limit only keeps a failure from hanging.
+await() {
     local limit=$((SECONDS + 120))
-    until "$@"; do
-        if ((SECONDS > limit)); then
-            printf 'expected: %s\n%s\n' "$*" "$(screen)" >&2
-            exit 1
-        fi
+    until capture && "$@"; do
+        ((SECONDS <= limit)) || fail "expected: $*"
         sleep 0.03
     done
 }
 
-# Types keys, with ⏎ for Enter, and waits for each text to be on the screen.
+# Types keys, with ⏎ for Enter, and waits until the screen shows the texts.
 press() {
+    ! shows "${@:2}" || fail "the screen already shows: ${*:2}"
     tmux send-keys -l -- "${1//⏎/$'\r'}"
-    shift
-    for text; do expect shows "$text"; done
+    await shows "${@:2}"
 }
 
 # Runs a command in the terminal's shell.
 start() { press "clear; $1; echo exit status \$?⏎" "${@:2}"; }
+
+# The end of the lab's last line.
+last_hint='q leave'
+
+# Only a whole frame of the new size has a header of that width, and its hints on that line.
+is_redrawn_at() {
+    local header
+    header=$(line 1)
+    [[ ${#header} == "$1" && $header =~ digest\ [0-9a-f]{16}$ && $(line "$2") == *"$last_hint"* ]]
+}
 
 tmux new-session -d -x "$columns" -y "$lines" sh \; set -g status off \; set -g set-clipboard on
 
@@ -76,47 +117,52 @@ press 'leader⏎' 'From the start' 'Fork here'
 press ⏎ '1 change: routing = leader' '✓ no anomalies'
 
 echo "Drag the timeline, and cut a link"
-row=$(screen | grep -n '0 to 1 s' | cut -d: -f1)
+press G '■ ended' '0 to 1 s'
+row=$(grep -n '0 to 1 s' <<<"$screen" | cut -d: -f1)
 press $'\e'"[<0;40;${row}M"$'\e'"[<32;1;${row}M"$'\e'"[<0;1;${row}m" 'step 0 '
 press '@50ms⏎x' 'Cut leader ⇄ follower-1'
 press ⏎ '2 changes' 'cut leader ⇄ follower-1'
+# Esc stops any work that is under way. The help opens only after that work is done.
+press '?' '┏ Help '
+press $'\e' '~┏ Help ' '0 to 1 s'
 press $'\e' 'Leave this run?' 'discards 1 branch'
-press ⏎ '2 changes'
+press ⏎ '2 changes' '~Leave this run?'
 
 echo "Compare, copy, take a picture, and sweep"
 press L '○ routing = leader' 'First difference, at 50.000 ms'
 press y 'Copied'
-expect has_copied 'First difference'
+await has_copied 'First difference'
 press P 'Saved seedbed-page-1.png'
-expect grep -q PNG seedbed-page-1.png
+check grep -q PNG seedbed-page-1.png
 press qW '100 of 100 seeds, done'
 
 echo "Save, without overwriting anything"
 echo precious >taken.toml
 press 'qLstaken⏎' 'taken.toml exists'
-expect grep -qx precious taken.toml
+check grep -qx precious taken.toml
 press $'\025''walk⏎' 'Saved walk.toml' 'Branches at seed 1'
 press 'qGT3}' '■ ended' '┏ 3 Operations'
+# The pane changes its size before the lab knows, and until then shows the old frame.
 tmux resize-window -x 130 -y 42
-expect shows 'seed 1  digest'
-digest=$(screen | sed -nE '1s/.*digest ([0-9a-f]{16}).*/\1/p')
-press q 'scenario'
+await is_redrawn_at 130 42
+digest=$(line 1 | sed -E 's/.*digest //')
+press q 'search: 5-3'
 press q 'exit status 0'
-expect test "$(tmux display -p '#{alternate_on}#{mouse_any_flag}#{cursor_flag}')" = 001
+check test "$modes" = 001
 
 echo "Replay to the same digest, $digest"
 "$seedbed" run walk.toml --format json >report.json
-expect grep -q "\"digest\":\"$digest\"" report.json
-start '"$SEEDBED" explore walk.toml' '■ paused'
+check grep -q "\"digest\":\"$digest\"" report.json
+start '"$SEEDBED" explore walk.toml' '■ paused' "$last_hint"
 press G "digest $digest"
 
 echo "Preferences are remembered, NO_COLOR overrides them, and a mistake in them is located"
-expect has_colour 231
-expect grep -q 'height = { operations' "$preferences"
+check has_colour 231
+check grep -q 'height = { operations' "$preferences"
 press q 'exit status 0'
-start 'NO_COLOR=1 "$SEEDBED" explore ddia/5-3 --set routing=leader --at 30ms' '30.000 ms of' '✓ no anomalies'
-expect has_no_colour
-expect hides 'tour'
+start 'NO_COLOR=1 "$SEEDBED" explore ddia/5-3 --set routing=leader --at 30ms' '30.000 ms of' '✓ no anomalies' "$last_hint"
+check has_no_colour
+check shows '~tour'
 press $'\003' 'exit status 0' 'To return to this branch: seedbed explore ddia/5-3 --seed 1 --set routing=leader'
 echo 'theme = "blue"' >"$preferences"
 start '"$SEEDBED"' 'lab.toml:1:9' 'exit status 2'
