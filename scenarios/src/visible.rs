@@ -20,7 +20,9 @@ pub fn line(text: &str) -> Cow<'_, str> {
 /// Whether a character does something other than to be seen.
 pub(crate) fn acts(c: char) -> bool {
     // Control characters of ASCII and of Latin-1, and what embeds, overrides or isolates a direction of writing.
-    c.is_control() || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
+    // XML forbids U+FFFE and U+FFFF, so they would make a picture unreadable.
+    c.is_control()
+        || matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' | '\u{fffe}' | '\u{ffff}')
 }
 
 /// A character as it is written out.

@@ -183,6 +183,13 @@ mod tests {
     }
 
     #[test]
+    fn characters_that_xml_forbids_are_written_out() {
+        let svg = drawn("a\u{ffff} \u{fffe}", Style::new());
+        assert!(svg.contains(">a\\u{ffff}</text>"), "{svg}");
+        assert!(!svg.contains(['\u{fffe}', '\u{ffff}']), "{svg}");
+    }
+
+    #[test]
     fn colours_and_modifiers_show() {
         let style = Style::new().fg(Color::Red).add_modifier(Modifier::BOLD);
         assert!(drawn("x", style).contains("fill=\"#ff6b6b\" font-weight=\"bold\""));
