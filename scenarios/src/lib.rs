@@ -19,6 +19,7 @@ pub mod search;
 pub mod session;
 pub mod store;
 pub mod sweep;
+pub mod ticks;
 pub mod trace;
 pub mod view;
 pub mod visible;

@@ -1,5 +1,7 @@
 //! Numbers as people read them: three digits that count, and a unit that fits.
 
+use seedbed_sim::Span;
+
 use super::{Chosen, Comparison, Difference, Finding, Measure};
 use crate::measures::grouped;
 
@@ -9,6 +11,11 @@ struct Scale(f64, &'static str);
 /// The unit for numbers up to `largest`.
 fn scale(unit: &str, largest: f64) -> Scale {
     let steps: &[Scale] = match unit {
+        "ns" if largest >= Span::LONG.as_nanos() as f64 => &[
+            Scale(86_400e9, " d"),
+            Scale(3_600e9, " h"),
+            Scale(60e9, " min"),
+        ],
         "ns" => &[
             Scale(1e9, " s"),
             Scale(1e6, " ms"),
@@ -95,4 +102,17 @@ pub(crate) fn with(comparison: &Comparison, design: usize, wanted: Finding) -> V
         difference.is_some_and(|it| it.finding == wanted)
     };
     comparison.measures.iter().filter(is_so).collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_times_are_in_minutes_hours_and_days() {
+        assert_eq!(
+            [599e9, 600e9, 21_600e9, -2_505_600e9].map(|nanos| amount("ns", nanos)),
+            ["599 s", "10.0 min", "6.00 h", "-29.0 d"]
+        );
+    }
 }

@@ -128,15 +128,17 @@ impl Drawing<'_> {
         let step = tick_step(to - from);
         let mut at = from.div_ceil(step) * step;
         let (top, bottom) = (self.places.axis, self.places.bottom());
+        let mut free_from = MARGIN;
         while at <= to {
             let x = self.places.x(Instant::from_nanos(at));
             self.canvas
                 .line("grid", Point { x, y: top }, Point { x, y: bottom });
             let words = tick_label(at, step);
             let spot = Point { x, y: top - 6.0 };
-            // The first and the last must not stick out.
+            // A label must not stick out, or run into the previous one.
             let half = width(&words, SMALL_SIZE) / 2.0;
-            if x - half >= MARGIN && x + half <= WIDE - 4.0 {
+            if x - half >= free_from && x + half <= WIDE - 4.0 {
+                free_from = x + half + 8.0;
                 self.canvas
                     .text("quiet small", spot, Anchor::Middle, &words);
             }

@@ -1,10 +1,11 @@
 //! Where things are: instants from left to right, lanes from top to bottom, and the ways between them.
 
-use seedbed_sim::{DropReason, Instant};
+use seedbed_sim::{DropReason, Instant, Span};
 
 use super::canvas::{Area, Point, width};
 use super::picture::{MARGIN, TEXT_SIZE, WIDE};
 use super::scene::{End, Message, Scene};
+use crate::ticks;
 
 /// Where lanes and instants are.
 pub(super) struct Places {
@@ -148,22 +149,16 @@ impl Route {
     }
 }
 
-/// Between two marks of the axis: 1, 2 or 5 times a power of ten, so that there are about eight.
+/// The distance between two ticks of the axis: a round step, so that there are at most ten.
 pub(super) fn tick_step(span_nanos: u64) -> u64 {
-    let mut step: u64 = 1;
-    loop {
-        for factor in [1, 2, 5] {
-            let wide = step.saturating_mul(factor);
-            if span_nanos / wide <= 10 {
-                return wide;
-            }
-        }
-        step = step.saturating_mul(10);
-    }
+    ticks::step(span_nanos / 11 + 1)
 }
 
-/// An instant with as many decimals as its step needs.
+/// An instant with as many decimals as its step needs, or in days, hours and minutes if it or its step is long.
 pub(super) fn tick_label(nanos: u64, step: u64) -> String {
+    if nanos >= Span::LONG.as_nanos() || step >= Span::from_secs(60).as_nanos() {
+        return ticks::clock_label(nanos);
+    }
     let (unit, name) = if step.is_multiple_of(1_000_000_000) {
         (1_000_000_000, "s")
     } else {
@@ -224,5 +219,15 @@ mod tests {
         assert_eq!(tick_label(3_000_000_000, 1_000_000_000), "3 s");
         assert_eq!(tick_label(1_500_000_000, 500_000_000), "1500 ms");
         assert_eq!(tick_label(7, 1), "0.000007 ms");
+    }
+
+    #[test]
+    fn long_axes_count_hours_and_days() {
+        let hour = Span::from_secs(3_600).as_nanos();
+        let step = tick_step(29 * 24 * hour);
+        assert_eq!(tick_label(5 * step, step), "25 d");
+        let step = tick_step(30 * hour);
+        assert_eq!(tick_label(9 * step, step), "1 d 3 h");
+        assert_eq!(tick_label(6 * hour + 2_500_000, 500_000), "6 h 2.5 ms");
     }
 }

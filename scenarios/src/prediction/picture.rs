@@ -16,7 +16,7 @@ const STEPS: u64 = 120;
 /// thicker.
 const VISIBLE: f64 = 0.02;
 
-/// The points of a line: milliseconds or microseconds, and percent.
+/// The points of a line: time in the unit of the axis, and percent.
 type Line = Vec<(f64, f64)>;
 
 /// The horizontal axis.
@@ -32,9 +32,12 @@ impl Axis {
         let end = predictions.map(Prediction::almost_fresh_after).max();
         let end = end.filter(|end| *end > Span::ZERO);
         let end = end.unwrap_or(Span::from_millis(1));
-        let (nanos_per_unit, name) = match end < Span::from_millis(1) {
-            true => (1e3, "microseconds after the write was acknowledged"),
-            false => (1e6, "milliseconds after the write was acknowledged"),
+        let (nanos_per_unit, name) = match end.as_nanos() / 1_000_000 {
+            0 => (1e3, "microseconds after the write was acknowledged"),
+            1..10_000 => (1e6, "milliseconds after the write was acknowledged"),
+            10_000..600_000 => (1e9, "seconds after the write was acknowledged"),
+            600_000..7_200_000 => (60e9, "minutes after the write was acknowledged"),
+            _ => (3_600e9, "hours after the write was acknowledged"),
         };
         Self {
             end,

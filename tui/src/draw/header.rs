@@ -1,7 +1,6 @@
 //! The three lines above the panels: the scenario, the state of the run, and the tabs.
 
 use ratatui::layout::Rect;
-use seedbed_sim::Instant;
 
 use crate::actions::{Action, TimeAction};
 use crate::canvas::Canvas;
@@ -80,13 +79,10 @@ fn draw_status(model: &Model, lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>
         (false, Some(_)) => ("■ ended  ", Tint::Doubtful),
     };
     canvas.button(&mut line, &[state], Action::Time(TimeAction::PlayPause));
-    let (now, mut duration) = (
+    let (now, duration) = (
         view.now.to_string(),
         format!(" of {}", text::short(view.duration)),
     );
-    if view.now.as_nanos() >= text::HOUR_NANOS {
-        duration = format!(", {}{duration}", text::short(view.now.since(Instant::ZERO)));
-    }
     canvas.button(
         &mut line,
         &[(&now, Tint::Strong), (&duration, Tint::Dim)],

@@ -69,7 +69,7 @@ fn draw(_: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
         };
         let mut line = canvas.theme.line([
             (marker(index == lab.incident).to_owned(), Tint::Accent),
-            (format!("{:>8} ms ", text::millis(incident.at)), Tint::Dim),
+            (format!("{:>11} ", incident.at), Tint::Dim),
             (format!("{glyph} {}", incident.title), tint),
             (format!("  {}", incident.guarantees.join(", ")), Tint::Dim),
         ]);

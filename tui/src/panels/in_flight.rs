@@ -28,7 +28,7 @@ const COLUMNS: &[Column<MessageView>] = &[
     column("message", "its kind", Name(7), 0, |_, it| (it.kind.clone(), Tint::Strong)),
     column("link", "its sender and receiver", Rest(20), 0,
         |lab, it| (format!("{} → {}", lab.name(it.from), lab.name(it.to)), Tint::Plain)),
-    column("sent at ms", "when it left", Number(10), 2, |_, it| (text::millis(it.left_at), Tint::Dim)),
+    column("sent at ms", "when it left", Number(10), 2, |lab, it| (text::moment(it.left_at, lab.view.duration), Tint::Dim)),
 ];
 
 /// The indexes of the messages that match the search.

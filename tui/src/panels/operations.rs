@@ -32,7 +32,7 @@ pub(super) const PANEL: Panel = Panel {
 const COLUMNS: &[Column<OperationView>] = &[
     column("!", "it is part of the proof of an anomaly", Name(1), 0,
         |lab, it| ("!".repeat(lab.is_in_witness(it).into()), Tint::Bad)),
-    column("at ms", "when it was invoked", Number(8), 1, |_, it| (text::millis(it.invoked_at), Tint::Dim)),
+    column("at ms", "when it was invoked", Number(8), 1, |lab, it| (text::moment(it.invoked_at, lab.view.duration), Tint::Dim)),
     column("user", "who asked", Name(6), 2, |_, it| (it.user.clone(), Tint::Plain)),
     column("does", "what was asked", Name(5), 0, |_, it| (it.function.clone(), Tint::Strong)),
     column("key", "of which key", Name(6), 1, |_, it| (it.key.clone(), Tint::Plain)),

@@ -1,6 +1,7 @@
 //! Lists with columns. Where the width is small, the columns that matter least are left out.
 
 use ratatui::layout::Rect;
+use seedbed_sim::Span;
 
 use super::{Legend, marker};
 use crate::canvas::{Canvas, Target};
@@ -68,8 +69,13 @@ pub(super) fn draw<'a, T: 'a>(
     area: Rect,
     canvas: &mut Canvas<'_>,
 ) {
+    let is_long_run = lab.view.duration >= Span::LONG;
     let cells = |it: &Column<T>| Cells {
-        title: it.title,
+        // In a long run, each moment has its own units; see `text::moment`.
+        title: match it.title.strip_suffix(" ms") {
+            Some(title) if is_long_run => title,
+            _ => it.title,
+        },
         width: it.width,
         rank: it.rank,
         cells: rows.items.iter().map(|item| (it.cell)(lab, item)).collect(),

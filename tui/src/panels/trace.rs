@@ -24,7 +24,7 @@ pub(super) const PANEL: Panel = Panel {
 
 #[rustfmt::skip]
 const COLUMNS: &[Column<LogLine>] = &[
-    column("at ms", "when it happened", Number(8), 1, |_, it| (text::millis(it.at), Tint::Dim)),
+    column("at ms", "when it happened", Number(8), 1, |lab, it| (text::moment(it.at, lab.view.duration), Tint::Dim)),
     column("event", "its number; @ goes to an event by number", Name(6), 2, |_, it| (it.event.to_string(), Tint::Dim)),
     column("cause", "the event that caused it; – for none", Name(6), 3, |_, it| match it.cause {
         EventId::OUTSIDE => ("–".to_owned(), Tint::Dim),

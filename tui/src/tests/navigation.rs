@@ -239,7 +239,7 @@ fn opening_an_operation_shows_its_whole_request_and_outcome() {
         .shows("a table");
     Driven::new("leaders/calendar", SMALL)
         .type_keys("n")
-        .shows("25 h of 30 h")
+        .shows(" of 1 d 6 h")
         .shows("✓ Tuesday");
 }
 

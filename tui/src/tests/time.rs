@@ -182,3 +182,16 @@ fn charts_zoom_without_shortening_the_lists() {
     assert_eq!(lab.snapshot.operations.items.len(), 3);
     assert_eq!(driven.type_keys("a").lab().chart_period(), fitted);
 }
+
+#[test]
+fn a_long_run_shows_and_accepts_hours_and_days() {
+    let mut driven = Driven::new("leaders/calendar", LARGE);
+    driven
+        .type_keys("@1 d 2 h 30 min⏎")
+        .shows("1 d 2 h 30 min of 1 d 6 h")
+        .shows("0 to 1 d 6 h");
+    assert_eq!(driven.now(), Instant::ZERO + Span::from_secs(95_400));
+    let operations = driven.type_keys("3z").focused();
+    assert!(operations.contains(" 2 h "), "{operations}");
+    assert!(!operations.contains("at ms"), "{operations}");
+}

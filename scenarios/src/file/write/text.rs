@@ -198,6 +198,15 @@ pub(crate) fn instant(at: Instant) -> String {
 }
 
 fn bare(nanos: u64) -> String {
+    let clock_unit = [(86_400, "d"), (3_600, "h"), (60, "m")]
+        .map(|(secs, unit)| (Span::from_secs(secs).as_nanos(), unit))
+        .into_iter()
+        .find(|(unit_nanos, _)| nanos.is_multiple_of(*unit_nanos));
+    if let Some((unit_nanos, unit)) = clock_unit
+        && nanos >= Span::LONG.as_nanos()
+    {
+        return format!("{}{unit}", nanos / unit_nanos);
+    }
     let (unit_nanos, unit) = match nanos {
         0 | 1_000_000_000.. => (1_000_000_000, "s"),
         1_000_000.. => (1_000_000, "ms"),
@@ -240,6 +249,11 @@ mod tests {
             (1_000_000_000, "1s"),
             (2_500_000_001, "2.500000001s"),
             (90_000_000_000, "90s"),
+            (5_400_000_000_000, "90m"),
+            (10_800_000_000_000, "3h"),
+            (10_800_500_000_000, "10800.5s"),
+            (108_000_000_000_000, "30h"),
+            (604_800_000_000_000, "7d"),
         ];
         for (nanos, text) in cases {
             assert_eq!(bare(nanos), text);

@@ -1,7 +1,8 @@
 //! The time axis and the line that marks the present.
 
+use seedbed_scenarios::ticks;
 use seedbed_scenarios::view::TimeAxis;
-use seedbed_sim::Instant;
+use seedbed_sim::{Instant, Span};
 
 use super::Plot;
 use crate::figures::Hit;
@@ -65,11 +66,12 @@ fn draw_ticks(
     let columns = (plot.dot(to, 0).x - plot.dot(from, 0).x) / 2.0;
     let least = (to.since(from).as_nanos() as f32 * TICK_COLUMNS / columns.max(0.01)) as u64;
     let power = 10_u64.pow(least.max(1_000).ilog10().min(17));
-    let step = [1, 2, 5]
-        .map(|it| it * power)
-        .into_iter()
-        .find(|it| *it >= least)
-        .unwrap_or(10 * power);
+    let step = ticks::step(least.max(1_000));
+    let time = if plot.diagram.to.since(Instant::ZERO) < Span::LONG {
+        ticks::decimal_label
+    } else {
+        ticks::clock_label
+    };
     let mut tick = |nanos: u64, precision: u64| {
         let mut label = format!("┴{}", time(nanos / precision * precision));
         let at = point(plot.column(Instant::from_nanos(nanos)), plot.axis_row);
@@ -98,18 +100,4 @@ fn draw_ticks(
             tick(multiple * step, 1);
         }
     }
-}
-
-/// A time with as many decimals as it needs.
-fn time(nanos: u64) -> String {
-    let (unit, digits, name) = if nanos < 1_000_000_000 {
-        (1_000_000, 6, "ms")
-    } else {
-        (1_000_000_000, 9, "s")
-    };
-    let number = format!("{}.{:0digits$}", nanos / unit, nanos % unit);
-    format!(
-        "{} {name}",
-        number.trim_end_matches('0').trim_end_matches('.')
-    )
 }

@@ -11,7 +11,7 @@
 use ratatui::layout::{Constraint, Layout, Rect};
 use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::{EventView, FactView, InsideView, Ratio, ShapeView, StorageView};
-use seedbed_sim::NodeId;
+use seedbed_sim::{Instant, NodeId};
 
 use super::boxes::{self, Label};
 use super::{Panel, PanelId};
@@ -309,7 +309,8 @@ fn events(model: &Model, store: &StorageView, width: usize) -> Vec<Group> {
     let style = |tint| model.theme.style(tint);
     let event = |(index, event): (usize, &EventView)| {
         let label = if index == 0 { "lately" } else { "" };
-        let words = format!("{} {}", text::right(&text::millis(event.at), 9), event.text);
+        let at = text::moment(event.at, event.at.since(Instant::ZERO));
+        let words = format!("{at:>9} {}", event.text);
         let line = Line::from(vec![
             Span::styled(text::left(label, LABEL), style(Tint::Dim)),
             Span::raw(text::fit(&words, width.saturating_sub(LABEL))),

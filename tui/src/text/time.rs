@@ -1,0 +1,184 @@
+//! Times as the lab shows them and as users type them.
+
+use seedbed_scenarios::ticks;
+use seedbed_sim::{Instant, Span};
+
+/// An hour in nanoseconds.
+pub const HOUR_NANOS: u64 = 3_600_000_000_000;
+
+/// The units of a typed time, in nanoseconds.
+const UNITS: [(&str, u64); 9] = [
+    ("ns", 1),
+    ("us", 1_000),
+    ("µs", 1_000),
+    ("ms", 1_000_000),
+    ("s", 1_000_000_000),
+    ("m", HOUR_NANOS / 60),
+    ("min", HOUR_NANOS / 60),
+    ("h", HOUR_NANOS),
+    ("d", 24 * HOUR_NANOS),
+];
+
+/// A typed time is shorter than this, about 31 years.
+const TYPED_NANOS_LIMIT: u64 = 1_000_000_000_000_000_000;
+
+/// Milliseconds with three decimals and no unit, for columns under a heading.
+pub fn millis(at: Instant) -> String {
+    let micros = at.as_nanos() / 1_000;
+    format!("{}.{:03}", micros / 1_000, micros % 1_000)
+}
+
+/// A moment in a list: [`millis`] in a short run, and days, hours and minutes with their units in a long one.
+pub(crate) fn moment(at: Instant, run_duration: Span) -> String {
+    if run_duration < Span::LONG {
+        millis(at)
+    } else {
+        ticks::clock_label(at.as_nanos() / 1_000 * 1_000)
+    }
+}
+
+/// A span with its unit, in at most three digits: `3.25 ms` stays, `12.345678 ms` becomes `12.3 ms`. A long span has its two
+/// largest units: `3 h 30 min`.
+pub fn short(span: Span) -> String {
+    let nanos = span.as_nanos();
+    let (unit_nanos, unit) = match nanos {
+        0 => return "0".to_owned(),
+        1..1_000 => return format!("{nanos} ns"),
+        1_000..1_000_000 => (1_000, "µs"),
+        1_000_000..1_000_000_000 => (1_000_000, "ms"),
+        _ if span < Span::LONG => (1_000_000_000, "s"),
+        _ => return span.to_string(),
+    };
+    let whole = nanos / unit_nanos;
+    let decimals = match whole {
+        0..10 => 2,
+        10..100 => 1,
+        _ => 0,
+    };
+    let fraction = format!("{:03}", nanos % unit_nanos * 1_000 / unit_nanos);
+    let fraction = fraction[..decimals].trim_end_matches('0');
+    let point = if fraction.is_empty() { "" } else { "." };
+    format!("{whole}{point}{fraction} {unit}")
+}
+
+/// Milliseconds with as many decimals as it takes to lose no nanosecond.
+pub fn exact_millis(at: Instant) -> String {
+    let nanos = at.as_nanos();
+    format!("{}.{:06}", nanos / 1_000_000, nanos % 1_000_000)
+        .trim_end_matches('0')
+        .trim_end_matches('.')
+        .to_owned()
+}
+
+/// A moment as one word that [`parse_span`] reads back exactly: `120ms`, `6h2.5ms`.
+pub(super) fn argument(at: Instant) -> String {
+    if at.since(Instant::ZERO) < Span::LONG {
+        format!("{}ms", exact_millis(at))
+    } else {
+        ticks::clock_label(at.as_nanos()).replace(' ', "")
+    }
+}
+
+/// Reads a time such as `120ms`, `1.5s` or `3h40m`. If it has several parts, the largest unit comes first.
+///
+/// # Errors
+/// If a part is not a number with a unit, or the time is too long.
+pub fn parse_span(text: &str) -> Result<Span, String> {
+    let nanos = sum_of_parts(text).ok_or(
+        "a time is a number with a unit (ns, us, ms, s, m, h or d), such as 120ms, 1.5s or 3h40m",
+    )?;
+    u64::try_from(nanos)
+        .ok()
+        .filter(|nanos| *nanos < TYPED_NANOS_LIMIT)
+        .map(Span::from_nanos)
+        .ok_or_else(|| "a time must be shorter than 1,000,000,000 s".to_owned())
+}
+
+fn sum_of_parts(mut rest: &str) -> Option<u128> {
+    let (mut nanos, mut previous_unit_nanos) = (0, u64::MAX);
+    loop {
+        let (number, tail) = rest.split_at(rest.find(char::is_alphabetic)?);
+        let unit_end = tail.find(|c: char| !c.is_alphabetic());
+        let (unit, tail) = tail.split_at(unit_end.unwrap_or(tail.len()));
+        let &(_, unit_nanos) = UNITS
+            .iter()
+            .find(|(name, nanos)| *name == unit && *nanos < previous_unit_nanos)?;
+        nanos += scaled(number, unit_nanos.into())?;
+        if tail.is_empty() {
+            return Some(nanos);
+        }
+        (rest, previous_unit_nanos) = (tail, unit_nanos);
+    }
+}
+
+/// A decimal number of units in nanoseconds, rounded down.
+fn scaled(number: &str, unit_nanos: u128) -> Option<u128> {
+    let (whole, fraction) = number.split_once('.').unwrap_or((number, ""));
+    let is_digits = |text: &str| text.bytes().all(|byte| byte.is_ascii_digit());
+    if !is_digits(whole) || !is_digits(fraction) || fraction.len() > 9 {
+        return None;
+    }
+    let whole: u64 = whole.parse().ok()?;
+    let billionths: u64 = format!("{fraction:0<9}").parse().ok()?;
+    Some(u128::from(whole) * unit_nanos + u128::from(billionths) * unit_nanos / 1_000_000_000)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn spans_are_short() {
+        let spans = [
+            (0, "0"),
+            (999, "999 ns"),
+            (1_500, "1.5 µs"),
+            (3_250_000, "3.25 ms"),
+            (3_009_999, "3 ms"),
+            (12_345_678, "12.3 ms"),
+            (250_900_000, "250 ms"),
+            (2_500_000_000, "2.5 s"),
+            (HOUR_NANOS / 2, "30 min"),
+            (696 * HOUR_NANOS, "29 d"),
+            (u64::MAX, "213503 d 23 h"),
+        ];
+        for (nanos, shown) in spans {
+            assert_eq!(short(Span::from_nanos(nanos)), shown);
+        }
+    }
+
+    #[test]
+    fn times_are_read_to_the_nanosecond() {
+        let good = [
+            ("120ms", 120_000_000),
+            ("1.5s", 1_500_000_000),
+            ("0.25us", 250),
+            ("7ns", 7),
+            ("1.ms", 1_000_000),
+            ("90m", 3 * HOUR_NANOS / 2),
+            ("1h30min", 3 * HOUR_NANOS / 2),
+            ("1.5d", 36 * HOUR_NANOS),
+            ("2419200000ms", 28 * 24 * HOUR_NANOS),
+            ("999999999.999999999s", 999_999_999_999_999_999),
+        ];
+        for (text, nanos) in good {
+            assert_eq!(parse_span(text), Ok(Span::from_nanos(nanos)), "{text}");
+        }
+        let bad = ",120,ms,-1ms,1w,1.2.3ms,1 ms,9999999999s,.5ms,1e3ms,1h30,5m1h,1s1s,18446744073709551615d";
+        for text in bad.split(',') {
+            assert!(parse_span(text).is_err(), "{text}");
+        }
+    }
+
+    #[test]
+    fn the_moment_in_a_replay_command_is_read_back_exactly() {
+        for (nanos, word) in [
+            (30_000_001, "30.000001ms"),
+            (6 * HOUR_NANOS + 2_500_000, "6h2.5ms"),
+            (697 * HOUR_NANOS - 1, "29d59min59.999999999s"),
+        ] {
+            assert_eq!(argument(Instant::from_nanos(nanos)), word);
+            assert_eq!(parse_span(word), Ok(Span::from_nanos(nanos)));
+        }
+    }
+}
