@@ -3,6 +3,7 @@
 use bytes::Bytes;
 use seedbed_sim::{NodeId, Span};
 
+use crate::kv::Content;
 use crate::storage::{Inspection, Milestones, Recovery};
 
 mod section;
@@ -259,6 +260,29 @@ pub struct Seeking {
     pub waits_for: Option<String>,
 }
 
+/// What a replica stores under one key.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum StoredValue {
+    /// Nothing.
+    Absent,
+    /// A tombstone.
+    Deleted,
+    /// What a client would read.
+    Present(Content),
+}
+
+impl StoredValue {
+    /// The content if there is one, or else a tombstone or nothing.
+    pub fn new(content: Option<Content>, has_tombstone: bool) -> Self {
+        match content {
+            Some(content) => Self::Present(content),
+            None if has_tombstone => Self::Deleted,
+            None => Self::Absent,
+        }
+    }
+}
+
 /// What views can ask of a process. Methods that do not apply to a node return `None`. A node type with several roles delegates to the
 /// role that it has.
 pub trait Inspect {
@@ -339,6 +363,12 @@ pub trait Inspect {
     /// kept, so cheap.
     fn milestones(&self) -> Option<Milestones> {
         self.delegate()?.milestones()
+    }
+
+    /// What a replica stores under one key; `None` if its protocol does not say, or its disk fails. Callers use a copy of the node and
+    /// of its disk, as for [`contents`](Self::contents).
+    fn value(&mut self, disk: &mut dyn seedbed_sim::Disk, key: &Bytes) -> Option<StoredValue> {
+        self.delegate_mut()?.value(disk, key)
     }
 
     /// The whole content of a replica, in key order. Takes a copy of the node, since reading may touch caches and the disk:

@@ -10,6 +10,9 @@ pub trait Observer<P: Process> {
     /// The datum of the event that was just recorded, by its [`stable_hash`](crate::stable_hash).
     fn on_hash(&mut self, _event: EventId, _hash: u64) {}
 
+    /// A message was handed to the network. Its delivery or loss has `event` as its cause.
+    fn on_send(&mut self, _event: EventId, _from: NodeId, _to: NodeId, _message: &P::Message) {}
+
     /// A message is about to be handled.
     fn on_message(&mut self, _event: EventId, _from: NodeId, _to: NodeId, _message: &P::Message) {}
 

@@ -108,6 +108,7 @@ impl<P: Process> World<P> {
             .peer(to)
             .detail(left_at.as_nanos());
         let cause = self.record_as(record, kind, hash, observer);
+        observer.on_send(cause, from, to, &message);
         if passage.damaged {
             let record = Record::new(RecordKind::Damage, self.now, to, cause).peer(from);
             self.record_as(record, kind, 0, observer);

@@ -14,6 +14,7 @@ use super::node::{Cx, Handled, Node};
 use super::note::Note;
 use super::upstream::Upstream;
 use crate::inspect::{self, Inspect, Positions, Section, StartStatus, Status, StorageStatus};
+use crate::kv::Content;
 use crate::replication::log::{Epoch, Framing, LogIndex, Proposal, ReplicatedLog};
 use crate::replication::node_role::NodeRole;
 use crate::replication::state::{Standing, State};
@@ -208,6 +209,11 @@ impl Inspect for Replica {
 
     fn milestones(&self) -> Option<Milestones> {
         Some(self.state.milestones())
+    }
+
+    fn value(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Option<inspect::StoredValue> {
+        let value = self.state.get(disk, key, None).ok()?;
+        Some(inspect::StoredValue::new(value.map(Content::Value), false))
     }
 
     fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {

@@ -14,8 +14,7 @@ use super::node::{Cx, Handled, Node};
 use super::note::Note;
 use super::record::Record;
 use super::rings::{RingEpoch, Rings};
-use super::views::quorum_section;
-use crate::inspect::{Inspect, Section, Status};
+use crate::inspect::{Inspect, Status};
 use crate::kv::{CausalContext, Operation, Reply, Request};
 use crate::replication::calls::{Calls, OpenCall, StoredSize};
 use crate::replication::log::Call;
@@ -29,7 +28,7 @@ pub struct Client {
     /// Those of its cluster.
     rings: Arc<Rings>,
     calls: Calls<Delivery>,
-    coordinator: Coordinator,
+    pub(super) coordinator: Coordinator,
     /// Names the writes that it coordinates, in this life.
     actor: ActorId,
     /// How many writes of each key it has coordinated.
@@ -322,12 +321,5 @@ impl Client {
 impl Inspect for Client {
     fn status(&self) -> Status {
         Status::client(self.calls.len())
-    }
-
-    fn sections(&self, name: &dyn Fn(NodeId) -> String) -> Vec<Section> {
-        match self.coordinator.is_in_use(Coordination::Client) {
-            true => vec![quorum_section(&self.coordinator, name)],
-            false => Vec::new(),
-        }
     }
 }

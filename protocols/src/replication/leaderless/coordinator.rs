@@ -17,18 +17,18 @@ use bytes::Bytes;
 use seedbed_sim::{LocalInstant, NodeId, Reason, Span, TimerHandle};
 
 use super::Cx;
-use super::config::{Conflicts, Coordination, Hints, Planted, ReadRepair, Settings};
+use super::config::{Conflicts, Hints, Planted, ReadRepair, Settings};
 use super::message::{Coordinate, Message, Timer};
 use super::note::Note;
-use super::outcome::{Outcome, ReplicaAnswer, Tally};
+use super::outcome::{Outcome, ReplicaAnswer};
 use super::record::Record;
 use super::ring::{Ring, Segment};
 use super::rings::{RingEpoch, Rings, replicas_on};
 use crate::kv::{CausalContext, Content, Level};
 use crate::replication::log::Call;
 
-/// How many outcomes views show.
-const OUTCOMES_MAX: usize = 4;
+/// The most requests that one handler finishes: the read and the write of a compare-and-set.
+const FINISHED_MAX: usize = 2;
 
 /// Who waits for a request.
 #[derive(Clone, Debug)]
@@ -80,7 +80,7 @@ pub(super) struct Asked {
     /// Whether it is asked for its record, and not for a digest.
     pub(super) sends_record: bool,
     /// Whether it is known to have the record that the caller gets.
-    is_current: bool,
+    pub(super) is_current: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -105,7 +105,7 @@ pub(super) struct Request {
     pub(super) stage: Stage,
     /// What a blocking repair stores, and the caller then gets. A newer record that arrives meanwhile may be on one
     /// replica only, so it must not take its place.
-    repaired: Option<Record>,
+    pub(super) repaired: Option<Record>,
     /// Whether one more replica is asked because others are slow.
     pub(super) is_late: bool,
     expires: TimerHandle,
@@ -141,7 +141,7 @@ impl Request {
 #[derive(Clone, Debug)]
 pub(super) struct Coordinator {
     pub(super) settings: Arc<Settings>,
-    rings: Arc<Rings>,
+    pub(super) rings: Arc<Rings>,
     /// The step that the ring has taken, as far as this node knows.
     pub(super) epoch: RingEpoch,
     pub(super) id: NodeId,
@@ -154,9 +154,8 @@ pub(super) struct Coordinator {
     pub(super) latencies: VecDeque<Span>,
     /// Messages to this node itself.
     pub(super) to_self: VecDeque<Message>,
-    /// The latest outcomes, newest first.
-    pub(super) outcomes: VecDeque<Arc<Outcome>>,
-    pub(super) tally: Tally,
+    /// The latest requests that are over, oldest first. Only [observers](super::progress) read them.
+    pub(super) finished: VecDeque<Request>,
 }
 
 /// A request that is over.
@@ -187,14 +186,8 @@ impl Coordinator {
             down: BTreeSet::new(),
             latencies: VecDeque::new(),
             to_self: VecDeque::new(),
-            outcomes: VecDeque::new(),
-            tally: Tally::default(),
+            finished: VecDeque::new(),
         }
-    }
-
-    /// Whether requests are coordinated by such nodes.
-    pub(super) fn is_in_use(&self, by: Coordination) -> bool {
-        self.settings.coordination == by || !self.outcomes.is_empty()
     }
 
     pub(super) fn open_count(&self) -> usize {
@@ -580,17 +573,19 @@ impl Coordinator {
             met_after: request.met_at.map(since),
             answers: request.asked.iter().map(answer).collect(),
         });
-        self.tally.count(&outcome);
-        cx.note(Note::Coordinated(Arc::clone(&outcome)));
-        self.outcomes.push_front(outcome);
-        self.outcomes.truncate(OUTCOMES_MAX);
+        cx.note(Note::Coordinated(outcome));
         let missed = request
             .asked
             .iter()
             .filter(|it| it.answered_at.is_none() && !is_read);
+        let missed = missed.map(|it| (it.replica, task.key.clone())).collect();
+        if self.finished.len() == FINISHED_MAX {
+            self.finished.pop_front();
+        }
+        self.finished.push_back(request);
         Finished {
             answer: None,
-            missed: missed.map(|it| (it.replica, task.key.clone())).collect(),
+            missed,
         }
     }
 }

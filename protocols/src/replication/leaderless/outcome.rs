@@ -1,12 +1,11 @@
-//! How requests to quorums went, for views and notes.
+//! The outcome of a request, as the coordinator notes it.
 
-use std::fmt::{self, Display};
+use std::fmt::Display;
 
 use bytes::Bytes;
 use seedbed_sim::{NodeId, Span};
 
 use crate::kv::Level;
-use crate::replication::vocabulary::amount;
 
 /// What came of one request to the replicas of a key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
@@ -87,42 +86,5 @@ impl Outcome {
             parts.push(format!("no answer from {}", all(silent).join(", ")));
         }
         parts.join("; ")
-    }
-}
-
-/// How many requests a node has coordinated since it started.
-#[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Tally {
-    reads: u64,
-    writes: u64,
-    /// Requests with too few answers.
-    unmet: u64,
-    /// Reads with a stale answer among theirs.
-    stale: u64,
-}
-
-impl Tally {
-    pub(super) fn count(&mut self, outcome: &Outcome) {
-        match outcome.is_read {
-            true => self.reads += 1,
-            false => self.writes += 1,
-        }
-        self.unmet += u64::from(outcome.met_after.is_none());
-        self.stale += u64::from(outcome.answers.iter().any(|it| it.is_stale));
-    }
-}
-
-/// Prints as `12 reads (3 with a stale answer), 5 writes, 1 without enough answers`.
-impl Display for Tally {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        write!(f, "{}", amount(self.reads, "read"))?;
-        if self.stale > 0 {
-            write!(f, " ({} with a stale answer)", self.stale)?;
-        }
-        write!(f, ", {}", amount(self.writes, "write"))?;
-        if self.unmet > 0 {
-            write!(f, ", {} without enough answers", self.unmet)?;
-        }
-        Ok(())
     }
 }

@@ -1,110 +1,16 @@
-//! What there is to see of a leaderless cluster: quorums, versions, hints, and the ring.
-
-use std::sync::Arc;
+//! What views show of a leaderless replica: its status, its latest records, and the writes that it keeps for others.
 
 use bytes::Bytes;
-use seedbed_sim::{Disk, NodeId, Span};
+use seedbed_sim::{Disk, NodeId};
 
-use super::config::Coordination;
-use super::coordinator::Coordinator;
-use super::outcome::{Outcome, ReplicaAnswer};
 use super::record::Record;
 use super::replica::Replica;
 use crate::inspect::{
-    Extent, Fact, Held, Inspect, Places, Rest, Role, Section, State, Status, StorageStatus,
+    Fact, Held, Inspect, Places, Rest, Role, Section, Status, StorageStatus, StoredValue,
 };
 use crate::kv::Content;
 use crate::replication::vocabulary::amount;
 use crate::storage::Milestones;
-
-impl Replica {
-    fn ring_section(&self) -> Section {
-        let ring = self.rings.of_reads(self.coordinator.epoch);
-        let extents = ring.segments_of(self.id).flat_map(|segment| {
-            let is_first = ring.replicas(segment)[0] == self.id;
-            let (state, words) = match is_first {
-                true => (State::Settled, "first replica"),
-                false => (State::Pending, "further replica"),
-            };
-            let extent = move |(from, to)| Extent {
-                from,
-                to,
-                state,
-                label: String::new(),
-                words: words.to_owned(),
-            };
-            ring.extents(segment).into_iter().map(extent)
-        });
-        let mut extents: Vec<Extent> = extents.filter(|it| it.from < it.to).collect();
-        extents.sort_by_key(|it| it.from);
-        let share: u64 = extents.iter().map(|it| it.to - it.from).sum();
-        Section {
-            title: "Ring",
-            places: Places::Thousandths,
-            legend: vec![
-                (State::Settled, "first replica"),
-                (State::Pending, "further replica"),
-            ],
-            summary: format!("{} % of the ring", share / 10),
-            extents,
-            facts: Vec::new(),
-            is_reported: false,
-        }
-    }
-}
-
-/// What a node has coordinated.
-pub(super) fn quorum_section(
-    coordinator: &Coordinator,
-    name: &dyn Fn(NodeId) -> String,
-) -> Section {
-    let fact = |outcome: &Arc<Outcome>| Fact {
-        name: outcome.request(),
-        value: outcome.in_words(name),
-    };
-    let latest = coordinator.outcomes.front();
-    Section {
-        places: Places::Counted("answer"),
-        legend: vec![
-            (State::Settled, "counted"),
-            (State::Conflicting, "stale"),
-            (State::Pending, "too late to count"),
-            (State::Obsolete, "none"),
-        ],
-        extents: latest.map_or(Vec::new(), |it| answers(it, name)),
-        summary: match coordinator.open_count() {
-            0 => coordinator.tally.to_string(),
-            open => format!("{}, {open} open", coordinator.tally),
-        },
-        is_reported: !coordinator.outcomes.is_empty(),
-        ..words_section("Quorums", coordinator.outcomes.iter().map(fact).collect())
-    }
-}
-
-/// The answers to a request in the order in which they came, each with the last letter of its node.
-fn answers(outcome: &Outcome, name: &dyn Fn(NodeId) -> String) -> Vec<Extent> {
-    let mut answers: Vec<&ReplicaAnswer> = outcome.answers.iter().collect();
-    answers.sort_by_key(|it| it.after.unwrap_or(Span::MAX));
-    let extent = |(place, it): (u64, &ReplicaAnswer)| {
-        let node = name(it.node);
-        let (state, when) = match it.after {
-            None => (State::Obsolete, "has not answered".to_owned()),
-            Some(after) if it.is_stale => (State::Conflicting, format!("stale, after {after}")),
-            Some(after) if Some(after) <= outcome.met_after => {
-                (State::Settled, format!("after {after}"))
-            }
-            Some(after) => (State::Pending, format!("too late, after {after}")),
-        };
-        Extent {
-            from: place,
-            to: place + 1,
-            state,
-            label: node.chars().next_back().into_iter().collect(),
-            words: format!("{node}: {when}"),
-        }
-    };
-    (1..).zip(answers).map(extent).collect()
-}
 
 fn words_section(title: &'static str, facts: Vec<Fact>) -> Section {
     Section {
@@ -177,9 +83,6 @@ impl Inspect for Replica {
         });
         let hints: Vec<Fact> = hints.collect();
         let mut sections = Vec::new();
-        if self.coordinator.is_in_use(Coordination::Replica) {
-            sections.push(quorum_section(&self.coordinator, name));
-        }
         let mut latest = self.store.latest.iter();
         let has_siblings = |record: &Record| matches!(record.content(), Some(Content::Siblings(_)));
         sections.push(Section {
@@ -204,7 +107,6 @@ impl Inspect for Replica {
                 ..words_section("Not confirmed by other clusters", forwards)
             });
         }
-        sections.push(self.ring_section());
         sections
     }
 
@@ -214,6 +116,11 @@ impl Inspect for Replica {
 
     fn milestones(&self) -> Option<Milestones> {
         Some(self.store.milestones())
+    }
+
+    fn value(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Option<StoredValue> {
+        let record = self.store.get(disk, key).ok()?;
+        Some(StoredValue::new(record.content(), record.is_deleted()))
     }
 
     fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {

@@ -1,23 +1,17 @@
-//! What there is to see of a multi-leader cluster: conflicts, the ways of changes, and what neighbours lack.
+//! What views show of a multi-leader replica: its status, its latest records and its latest conflicts.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, NodeId};
 use xxhash_rust::xxh3::xxh3_128;
 
-use super::change::Update;
-use super::message::Sent;
-use super::neighbours::Neighbour;
 use super::record::Record;
 use super::replica::Replica;
-use crate::inspect::{Fact, Held, Inspect, Places, Rest, Role, Section, Status, StorageStatus};
+use crate::inspect::{
+    Fact, Held, Inspect, Places, Rest, Role, Section, Status, StorageStatus, StoredValue,
+};
 use crate::kv::Content;
 use crate::replication::vocabulary::amount;
 use crate::storage::Milestones;
-
-/// How many of the latest changes views show.
-const CHANGES_MAX: usize = 4;
-/// How many of a replica's neighbours they name. More fit on no screen.
-const NEIGHBOURS_MAX: usize = 8;
 
 fn section(title: &'static str, summary: String, facts: Vec<Fact>) -> Section {
     Section {
@@ -47,52 +41,6 @@ impl Replica {
             is_reported: true,
             ..section("Conflicts", summary, facts.collect())
         }
-    }
-
-    /// The latest changes with the replicas that they have passed, and to whom they are sent from here.
-    fn changes_section(&self, name: &dyn Fn(NodeId) -> String) -> Section {
-        let fact = |sent: &Sent| {
-            let ways = sent.path.iter().filter(|it| **it != self.id);
-            let way: Vec<String> = ways.map(|it| name(*it)).collect();
-            let value = match &sent.change.update {
-                Update::Put(value) => format!("{:?}", String::from_utf8_lossy(value)),
-                Update::Delete(_) => "deleted".to_owned(),
-                Update::Data(_) => "updated".to_owned(),
-                Update::Edits(_) => "edited".to_owned(),
-            };
-            Fact {
-                name: text(&sent.change.key),
-                value: match way.is_empty() {
-                    true => format!("{value}, written here"),
-                    false => format!("{value}, by way of {}", way.join(" → ")),
-                },
-            }
-        };
-        let facts = self.store.latest_changes().take(CHANGES_MAX).map(fact);
-        let receiver = |(id, neighbour): (&NodeId, &Neighbour)| {
-            let own = self.store.seen.iter();
-            let behind = own.map(|(actor, count)| count.saturating_sub(neighbour.seen.get(actor)));
-            match behind.sum::<u64>() {
-                0 => name(*id),
-                lacks => format!("{} (lacks {lacks})", name(*id)),
-            }
-        };
-        let mut receivers: Vec<String> = self
-            .neighbours
-            .iter()
-            .take(NEIGHBOURS_MAX)
-            .map(receiver)
-            .collect();
-        if let more @ 1.. = self.neighbours.len() - receivers.len() {
-            receivers.push(format!("and {more} more"));
-        }
-        let applied: u64 = self.store.seen.iter().map(|(_, count)| count).sum();
-        let applied = amount(applied, "change");
-        let summary = match receivers.is_empty() {
-            true => applied,
-            false => format!("{applied} → {}", receivers.join(", ")),
-        };
-        section("Changes", summary, facts.collect())
     }
 }
 
@@ -154,8 +102,7 @@ impl Inspect for Replica {
             ..section("Versions", keys, versions.collect())
         };
         let conflicts = (self.conflict_count > 0).then(|| self.conflicts_section(name));
-        let sections = [conflicts, Some(self.changes_section(name)), Some(versions)];
-        sections.into_iter().flatten().collect()
+        conflicts.into_iter().chain([versions]).collect()
     }
 
     fn storage(&self) -> Option<StorageStatus> {
@@ -164,6 +111,12 @@ impl Inspect for Replica {
 
     fn milestones(&self) -> Option<Milestones> {
         Some(self.store.milestones())
+    }
+
+    fn value(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Option<StoredValue> {
+        let record = self.store.get(disk, key).ok()?.unwrap_or_default();
+        let content = record.content(&self.config.settings);
+        Some(StoredValue::new(content, !record.versions().is_empty()))
     }
 
     fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {

@@ -15,8 +15,9 @@ use super::routing::unwrapped;
 use super::waiting::WaitingReads;
 use crate::inspect::{
     self, Inspect, Leading, LogStatus, Positions, Progress, Retained, StartStatus, Status,
-    StorageStatus,
+    StorageStatus, StoredValue,
 };
+use crate::kv::Content;
 use crate::replication::log;
 use crate::replication::node_role::NodeRole;
 use crate::storage::Milestones;
@@ -184,6 +185,14 @@ impl Inspect for Replica {
 
     fn milestones(&self) -> Option<Milestones> {
         Some(self.core.state.milestones())
+    }
+
+    fn value(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Option<StoredValue> {
+        let mut value = self.core.state.get(disk, key, None).ok()?;
+        if self.core.config.settings.dependencies {
+            value = value.map(|it| unwrapped(&it).0);
+        }
+        Some(StoredValue::new(value.map(Content::Value), false))
     }
 
     fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {
