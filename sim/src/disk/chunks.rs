@@ -13,6 +13,7 @@ pub(crate) const CHUNK_BYTES: usize = 4096;
 pub(crate) struct Chunks {
     chunks: Vec<Arc<Vec<u8>>>,
     len: u64,
+    revision: u64,
 }
 
 /// What was cut off the end of a [`Chunks`], to be put back by [`Chunks::restore`].
@@ -37,6 +38,11 @@ impl Chunks {
         self.len
     }
 
+    /// How often bytes were overwritten or cut off.
+    pub(crate) fn revision(&self) -> u64 {
+        self.revision
+    }
+
     /// Adds `bytes` at the end.
     #[inline]
     pub(crate) fn append(&mut self, mut bytes: &[u8]) {
@@ -59,6 +65,7 @@ impl Chunks {
     pub(crate) fn overwrite(&mut self, offset: u64, mut bytes: &[u8]) {
         let end = offset + bytes.len() as u64;
         assert!(end <= self.len, "overwriting to {end} of {}", self.len);
+        self.revision += 1;
         let (mut index, mut within) = place(offset);
         while !bytes.is_empty() {
             let chunk = Arc::make_mut(&mut self.chunks[index]);
@@ -111,6 +118,7 @@ impl Chunks {
     /// Cuts off and returns what is behind the first `len` bytes.
     pub(crate) fn cut(&mut self, len: u64) -> Tail {
         assert!(len <= self.len, "cutting {} to {len}", self.len);
+        self.revision += 1;
         let (index, within) = place(len);
         let tail_len = self.len - len;
         self.len = len;
@@ -133,6 +141,7 @@ impl Chunks {
     /// Forgets what is behind the first `len` bytes.
     pub(crate) fn truncate(&mut self, len: u64) {
         assert!(len <= self.len, "truncating {} to {len}", self.len);
+        self.revision += 1;
         let (index, within) = place(len);
         self.len = len;
         if within > 0 {

@@ -210,4 +210,25 @@ pub trait Disk: Send + Sync {
 
     /// What was done since the disk was made.
     fn counters(&self) -> DiskCounters;
+
+    /// A number that changes whenever bytes of an open file are overwritten, damaged or cut off. Appending leaves it as it is.
+    ///
+    /// With [`peek_at`](Self::peek_at) and [`skip_at`](Self::skip_at), it lets a program pay for a long scan in virtual time without
+    /// performing it. It is `None` if the disk cannot predict what a read returns, as a real directory never can. It is no operation,
+    /// and takes no time.
+    fn revision(&self, _file: FileHandle) -> Option<u64> {
+        None
+    }
+
+    /// Fills `buffer` with what a successful [`read_at`](Self::read_at) would return, and returns the number of bytes. It is no
+    /// operation, and takes no time. The result is meaningful only while the file has a [`revision`](Self::revision).
+    fn peek_at(&self, _file: FileHandle, _offset: u64, _buffer: &mut [u8]) -> usize {
+        0
+    }
+
+    /// Reads `len` bytes from `offset` and discards them. Its time, counters, errors and result are those of
+    /// [`read_at`](Self::read_at).
+    fn skip_at(&mut self, file: FileHandle, offset: u64, len: usize) -> Result<usize, DiskError> {
+        self.read_at(file, offset, &mut vec![0; len])
+    }
 }

@@ -276,6 +276,26 @@ impl SimDisk {
         }
     }
 
+    /// Begins a read, which a fault may delay or fail.
+    #[inline]
+    fn begin_read(&mut self, file: FileHandle) -> Result<Ino, DiskError> {
+        self.begin()?;
+        let ino = *self.handles.get(file)?;
+        if self.troubles.is_some() {
+            self.read_in_trouble(ino)?;
+        }
+        Ok(ino)
+    }
+
+    /// Charges and counts a read of `bytes`.
+    #[inline]
+    fn end_read(&mut self, bytes: usize) {
+        let latency = self.latency(Timed::Read);
+        self.spend(latency, self.config.read_per_kib, bytes);
+        self.counters.reads += 1;
+        self.counters.read_bytes += bytes as u64;
+    }
+
     /// A write of `bytes` was made: counts it, and begins to write the file back if too much waits for a sync.
     #[inline]
     pub(super) fn written(&mut self, ino: Ino, bytes: usize) {
@@ -413,19 +433,12 @@ impl Disk for SimDisk {
         offset: u64,
         buffer: &mut [u8],
     ) -> Result<usize, DiskError> {
-        self.begin()?;
-        let ino = *self.handles.get(file)?;
-        if self.troubles.is_some() {
-            self.read_in_trouble(ino)?;
-        }
+        let ino = self.begin_read(file)?;
         let count = self.inode(ino).content.read(offset, buffer);
         if self.troubles.is_some() {
             self.read_stale(ino, offset, &mut buffer[..count]);
         }
-        let latency = self.latency(Timed::Read);
-        self.spend(latency, self.config.read_per_kib, count);
-        self.counters.reads += 1;
-        self.counters.read_bytes += count as u64;
+        self.end_read(count);
         Ok(count)
     }
 
@@ -535,5 +548,29 @@ impl Disk for SimDisk {
 
     fn counters(&self) -> DiskCounters {
         self.counters_now()
+    }
+
+    fn revision(&self, file: FileHandle) -> Option<u64> {
+        if self.crashed_at.is_some() || self.may_alter_reads() {
+            return None;
+        }
+        Some(self.opened(file).ok()?.1.content.revision())
+    }
+
+    fn peek_at(&self, file: FileHandle, offset: u64, buffer: &mut [u8]) -> usize {
+        let opened = self.opened(file);
+        opened.map_or(0, |(_, inode)| inode.content.read(offset, buffer))
+    }
+
+    fn skip_at(&mut self, file: FileHandle, offset: u64, len: usize) -> Result<usize, DiskError> {
+        // Stale reads draw a random number for each block.
+        if self.may_alter_reads() {
+            return self.read_at(file, offset, &mut vec![0; len]);
+        }
+        let ino = self.begin_read(file)?;
+        let left = self.inode(ino).content.len().saturating_sub(offset);
+        let count = left.min(len as u64) as usize;
+        self.end_read(count);
+        Ok(count)
     }
 }

@@ -341,6 +341,14 @@ impl SimDisk {
         self.counters.stored_bytes += len - before;
     }
 
+    /// Whether the next read may return other bytes than its file holds at this moment.
+    #[inline]
+    pub(super) fn may_alter_reads(&self) -> bool {
+        let is_stale = |it: &Active| matches!(it.fault.kind, DiskFaultKind::StaleReads(_));
+        let troubles = self.troubles.as_deref();
+        troubles.is_some_and(|it| !it.due.is_empty() || it.active.iter().any(is_stale))
+    }
+
     /// A read in trouble waits for a stalled device, and may fail.
     #[cold]
     pub(super) fn read_in_trouble(&mut self, ino: Ino) -> Result<(), DiskError> {

@@ -1,7 +1,7 @@
 //! A file of frames, open for appending and reading.
 
 use std::collections::VecDeque;
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -367,6 +367,49 @@ impl FrameLog {
             end = at;
         }
         Ok(None)
+    }
+
+    /// Makes the same reads as a [`walk_back`](Self::walk_back) over the intact frames in `walked`, without looking at their bytes.
+    /// `frame_around` returns the extent of the frame that contains an offset.
+    pub(in crate::storage) fn skip_back(
+        &mut self,
+        disk: &mut dyn Disk,
+        walked: Range<u64>,
+        frame_around: impl Fn(u64) -> Range<u64>,
+    ) -> Result<(), EngineError> {
+        self.check_poison()?;
+        let (file, window) = (self.file, &mut self.window);
+        window.reset();
+        let mut held_from = walked.end;
+        while held_from > walked.start {
+            // Only a frame that the window does not hold completely causes a read.
+            let frame = frame_around(held_from - 1);
+            window.skip_back(disk, file, frame.end - TRAILER_BYTES as u64, TRAILER_BYTES)?;
+            let frame_bytes = (frame.end - frame.start) as usize;
+            held_from = window.skip_back(disk, file, frame.start, frame_bytes)?;
+        }
+        Ok(())
+    }
+
+    /// The [revision](Disk::revision) of the file.
+    pub(in crate::storage) fn revision(&self, disk: &dyn Disk) -> Option<u64> {
+        disk.revision(self.file)
+    }
+
+    /// The payload of the frame at `at`, [at no cost](Disk::peek_at); `None` if no intact frame begins there.
+    pub(in crate::storage) fn peek<'a>(
+        &self,
+        disk: &dyn Disk,
+        at: u64,
+        frame: &'a mut Vec<u8>,
+    ) -> Option<&'a [u8]> {
+        let mut head = [0; FRAME_HEADER_BYTES];
+        if disk.peek_at(self.file, at, &mut head) < head.len() {
+            return None;
+        }
+        frame.resize(FrameHead::read(&head, at, self.end)?.frame_bytes, 0);
+        let is_complete = disk.peek_at(self.file, at, frame) == frame.len();
+        (is_complete && is_whole(frame, at, Planted::default())).then(|| payload_of(frame))
     }
 
     /// Reads the whole file and checks every frame, and with `on_frame` every payload.

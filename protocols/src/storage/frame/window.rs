@@ -1,5 +1,7 @@
 //! A window on a file: the bytes last read, so that small looks cost few reads.
 
+use std::ops::Range;
+
 use seedbed_sim::{Disk, DiskError, FileHandle};
 
 /// The most that is read ahead at once, in bytes. A frame that is longer is read whole.
@@ -64,12 +66,34 @@ impl Window {
         offset: u64,
         len: usize,
     ) -> Result<&[u8], DiskError> {
-        if !self.holds(offset, len) {
-            let end = offset + len as u64;
-            let want = (len.max(self.next_chunk()) as u64).min(end);
-            self.load(disk, file, end - want, want as usize)?;
+        if let Some(read) = self.next_read_back(offset, len) {
+            self.load(disk, file, read.start, (read.end - read.start) as usize)?;
         }
         Ok(self.slice(offset, len))
+    }
+
+    /// Makes the read that [`back`](Self::back) would make, without keeping the bytes. Returns the offset from which the window would
+    /// hold the file. The window must be [reset](Self::reset) before its content is used again.
+    pub(super) fn skip_back(
+        &mut self,
+        disk: &mut dyn Disk,
+        file: FileHandle,
+        offset: u64,
+        len: usize,
+    ) -> Result<u64, DiskError> {
+        if let Some(read) = self.next_read_back(offset, len) {
+            self.start = read.start;
+            self.filled = disk.skip_at(file, read.start, (read.end - read.start) as usize)?;
+            self.read_bytes += self.filled as u64;
+        }
+        Ok(self.start)
+    }
+
+    /// The read that a backward walk needs for the `len` bytes from `offset`; `None` if the window holds them.
+    fn next_read_back(&mut self, offset: u64, len: usize) -> Option<Range<u64>> {
+        let end = offset + len as u64;
+        (!self.holds(offset, len))
+            .then(|| end.saturating_sub(len.max(self.next_chunk()) as u64)..end)
     }
 
     /// Each read is twice as long as the one before it, within bounds.

@@ -41,7 +41,8 @@
 //! | ship what came after a position | what is shipped, twice | the slice |
 //! | space | every version ever written: there is no compaction | |
 //!
-//! Reads go back in chunks that double from 4 KiB to 64 KiB, and check every frame they pass.
+//! Reads go back in chunks that double from 4 KiB to 64 KiB, and check every frame they pass. On a simulated disk, `get` pays for
+//! these reads in virtual time but does not copy or parse their bytes (`shortcut.rs`).
 //!
 //! # Invariants
 //!
@@ -54,6 +55,9 @@
 //! memory. The next engine of the book, the hash-indexed log, does all three.
 
 mod newest;
+mod shortcut;
+#[cfg(test)]
+mod tests;
 
 use std::ops::ControlFlow;
 
@@ -61,6 +65,7 @@ use bytes::Bytes;
 use seedbed_sim::{Disk, SyncTicket};
 
 use self::newest::Newest;
+use self::shortcut::Shortcut;
 use super::batch::{self, ChangeView};
 use super::frame::{FILE_HEADER_BYTES, FRAME_OVERHEAD_BYTES, FileKind, FrameLog};
 use super::positions::Positions;
@@ -90,6 +95,7 @@ pub struct LogEngine {
     positions: Positions,
     /// Each snapshot is the length of the log when it was taken.
     snapshots: Snapshots<u64>,
+    shortcut: Shortcut,
     user_bytes: u64,
     answered_bytes: u64,
 }
@@ -110,6 +116,7 @@ impl LogEngine {
             planted: options.planted,
             positions: Positions::durable_to(Lsn(found.frames)),
             snapshots: Snapshots::default(),
+            shortcut: Shortcut::default(),
             user_bytes: 0,
             answered_bytes: 0,
         };
@@ -128,6 +135,24 @@ impl LogEngine {
             Some(_) if self.planted == Planted::LogReadsPastSnapshots => Ok(self.log.end()),
             Some(id) => self.snapshots.get(id).copied(),
         }
+    }
+
+    /// Reads the log backwards from `end` until it finds the newest change of `key`.
+    fn search(
+        &mut self,
+        disk: &mut dyn Disk,
+        key: &[u8],
+        end: u64,
+    ) -> Result<Option<Bytes>, EngineError> {
+        let newest =
+            self.log
+                .walk_back(disk, end, |offset, payload| match newest_of(payload, key) {
+                    Ok(None) => ControlFlow::Continue(()),
+                    Ok(Some(newest)) => ControlFlow::Break(Ok(newest.map(Bytes::copy_from_slice))),
+                    Err(what) => ControlFlow::Break(Err((offset, what))),
+                })?;
+        let value = newest.unwrap_or(Ok(None));
+        value.map_err(|(offset, what)| self.log.corrupt(offset, &what))
     }
 
     /// One batch was appended.
@@ -167,22 +192,18 @@ impl Engine for LogEngine {
         at: Option<SnapshotId>,
     ) -> Result<Option<Bytes>, EngineError> {
         let end = self.end_at(at)?;
-        let newest =
-            self.log
-                .walk_back(disk, end, |offset, payload| match newest_of(payload, key) {
-                    Ok(None) => ControlFlow::Continue(()),
-                    Ok(Some(newest)) => ControlFlow::Break(Ok(newest.map(Bytes::copy_from_slice))),
-                    Err(what) => ControlFlow::Break(Err((offset, what))),
-                })?;
-        match newest {
-            None => Ok(None),
-            Some(Ok(value)) => {
-                let bytes = value.as_ref().map_or(0, |value| key.len() + value.len());
-                self.answered_bytes += bytes as u64;
-                Ok(value)
+        let value = match self.shortcut.predict(&self.log, disk, key, end) {
+            Some(prediction) => {
+                let frame_around = |offset| self.shortcut.frame_around(offset);
+                self.log
+                    .skip_back(disk, prediction.stops_at..end, frame_around)?;
+                prediction.value
             }
-            Some(Err((offset, what))) => Err(self.log.corrupt(offset, &what)),
-        }
+            None => self.search(disk, key, end)?,
+        };
+        let bytes = value.as_ref().map_or(0, |value| key.len() + value.len());
+        self.answered_bytes += bytes as u64;
+        Ok(value)
     }
 
     fn scan(

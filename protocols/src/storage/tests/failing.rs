@@ -1,5 +1,7 @@
 //! A disk that fails as it is told.
 
+use std::sync::atomic::{AtomicU64, Ordering};
+
 use seedbed_sim::{
     Disk, DiskCounters, DiskError, FileHandle, OpenMode, SimDisk, Spent, SyncTicket,
 };
@@ -11,6 +13,9 @@ pub(crate) struct FailingDisk {
     pub(crate) fails_appends: bool,
     /// After how many more syncs, of files and of the directory, all fail.
     pub(crate) syncs_left: usize,
+    /// Whether it predicts reads as a simulated disk does. Otherwise it behaves like a real directory.
+    pub(crate) allows_peeking: bool,
+    pub(crate) copied_bytes: AtomicU64,
 }
 
 impl FailingDisk {
@@ -20,7 +25,19 @@ impl FailingDisk {
             disk,
             fails_appends: false,
             syncs_left: usize::MAX,
+            allows_peeking: false,
+            copied_bytes: AtomicU64::new(0),
         }
+    }
+
+    /// The bytes that reads and peeks have asked the host to copy.
+    pub(crate) fn copied_bytes(&self) -> u64 {
+        self.copied_bytes.load(Ordering::Relaxed)
+    }
+
+    fn count_copy(&self, buffer: &[u8]) {
+        let bytes = buffer.len() as u64;
+        self.copied_bytes.fetch_add(bytes, Ordering::Relaxed);
     }
 
     fn may_sync(&mut self) -> Result<(), DiskError> {
@@ -62,6 +79,7 @@ impl Disk for FailingDisk {
         at: u64,
         buffer: &mut [u8],
     ) -> Result<usize, DiskError> {
+        self.count_copy(buffer);
         self.disk.read_at(file, at, buffer)
     }
 
@@ -106,5 +124,18 @@ impl Disk for FailingDisk {
 
     fn counters(&self) -> DiskCounters {
         self.disk.counters()
+    }
+
+    fn revision(&self, file: FileHandle) -> Option<u64> {
+        self.disk.revision(file).filter(|_| self.allows_peeking)
+    }
+
+    fn peek_at(&self, file: FileHandle, at: u64, buffer: &mut [u8]) -> usize {
+        self.count_copy(buffer);
+        self.disk.peek_at(file, at, buffer)
+    }
+
+    fn skip_at(&mut self, file: FileHandle, at: u64, len: usize) -> Result<usize, DiskError> {
+        self.disk.skip_at(file, at, len)
     }
 }
