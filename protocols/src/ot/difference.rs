@@ -9,7 +9,7 @@ use super::TextOperation;
 use super::parts::Part;
 
 /// Texts are compared in blocks first, which is much faster than byte by byte.
-const BLOCK_BYTES: usize = 1024;
+const BLOCK_BYTES: usize = 128;
 
 impl TextOperation {
     /// An operation that changes `old` into `new`: lines that differ are compared word by word, and
@@ -19,45 +19,62 @@ impl TextOperation {
     pub fn difference(old: &Rope, new: &Rope) -> Self {
         let (old_text, new_text) = (old.to_string(), new.to_string());
         // Most of a text is usually the same. Only what is between is split into lines.
-        let prefix = common_lines(&old_text, &new_text);
-        let (old_rest, new_rest) = (&old_text[prefix..], &new_text[prefix..]);
-        let suffix = common_last_lines(old_rest, new_rest);
-        let old_rest = &old_rest[..old_rest.len() - suffix];
-        let new_rest = &new_rest[..new_rest.len() - suffix];
-
+        let differing = Differing::of(&old_text, &new_text, |it| it == '\n');
         let mut operation = Self::default();
-        operation.push(Part::Retain(old.byte_to_char(prefix)));
-        push_changed_lines(old_rest, new_rest, &mut operation);
+        operation.push(Part::Retain(old.byte_to_char(differing.before.len())));
+        push_changed_lines(differing.old, differing.new, &mut operation);
         operation.trim();
         operation
     }
 }
 
-/// The length in bytes of the lines that both texts begin with.
-fn common_lines(left: &str, right: &str) -> usize {
-    let (left, right) = (left.as_bytes(), right.as_bytes());
+/// Two texts, split into the whole lines or words that both begin with, those that both end with, and the rest.
+struct Differing<'a> {
+    before: &'a str,
+    old: &'a str,
+    new: &'a str,
+    after: &'a str,
+}
+
+impl<'a> Differing<'a> {
+    /// `is_end` recognises the last character of a line or word.
+    fn of(old: &'a str, new: &'a str, is_end: impl Fn(char) -> bool) -> Self {
+        let mut prefix = common_prefix_bytes(old.as_bytes(), new.as_bytes());
+        while !old.is_char_boundary(prefix) {
+            prefix -= 1;
+        }
+        let before = old[..prefix].trim_end_matches(|it| !is_end(it));
+        let (old, new) = (&old[before.len()..], &new[before.len()..]);
+        let mut start = old.len() - common_suffix_bytes(old.as_bytes(), new.as_bytes());
+        while !old.is_char_boundary(start) {
+            start += 1;
+        }
+        // The first line or word of the suffix may differ in what comes before.
+        let after = old[start..].split_once(is_end).map_or("", |it| it.1);
+        Self {
+            before,
+            old: &old[..old.len() - after.len()],
+            new: &new[..new.len() - after.len()],
+            after,
+        }
+    }
+}
+
+fn common_prefix_bytes(left: &[u8], right: &[u8]) -> usize {
     let blocks = left.chunks(BLOCK_BYTES).zip(right.chunks(BLOCK_BYTES));
     let equal = blocks.take_while(|(left, right)| left == right).count();
     let start = (equal * BLOCK_BYTES).min(left.len()).min(right.len());
     let bytes = left[start..].iter().zip(&right[start..]);
-    let end = start + bytes.take_while(|(left, right)| left == right).count();
-    let newline = left[..end].iter().rposition(|byte| *byte == b'\n');
-    newline.map_or(0, |at| at + 1)
+    start + bytes.take_while(|(left, right)| left == right).count()
 }
 
-/// The length in bytes of the lines that both texts end with.
-fn common_last_lines(left: &str, right: &str) -> usize {
-    let (left, right) = (left.as_bytes(), right.as_bytes());
+fn common_suffix_bytes(left: &[u8], right: &[u8]) -> usize {
     let blocks = left.rchunks(BLOCK_BYTES).zip(right.rchunks(BLOCK_BYTES));
     let equal = blocks.take_while(|(left, right)| left == right).count();
     let len = (equal * BLOCK_BYTES).min(left.len()).min(right.len());
     let bytes = left[..left.len() - len].iter().rev();
     let bytes = bytes.zip(right[..right.len() - len].iter().rev());
-    let len = len + bytes.take_while(|(left, right)| left == right).count();
-    let end = &left[left.len() - len..];
-    // The first of these lines may differ in what comes before.
-    let newline = end.iter().position(|byte| *byte == b'\n');
-    newline.map_or(0, |at| len - at - 1)
+    len + bytes.take_while(|(left, right)| left == right).count()
 }
 
 fn push_changed_lines(old: &str, new: &str, operation: &mut TextOperation) {
@@ -67,9 +84,13 @@ fn push_changed_lines(old: &str, new: &str, operation: &mut TextOperation) {
 }
 
 fn push_changed_words(old: &str, new: &str, operation: &mut TextOperation) {
-    let old: Vec<&str> = old.split_inclusive(char::is_whitespace).collect();
-    let new: Vec<&str> = new.split_inclusive(char::is_whitespace).collect();
+    // A line can be a whole document.
+    let differing = Differing::of(old, new, char::is_whitespace);
+    let old: Vec<&str> = differing.old.split_inclusive(char::is_whitespace).collect();
+    let new: Vec<&str> = differing.new.split_inclusive(char::is_whitespace).collect();
+    retain(&[differing.before], operation);
     push_changes(&old, &new, push_changed_letters, operation);
+    retain(&[differing.after], operation);
 }
 
 /// Appends what turns the lines or words `old` into `new`. `push_changed` compares those that
@@ -92,6 +113,11 @@ fn push_changes(
 }
 
 fn push_changed_letters(old: &str, new: &str, operation: &mut TextOperation) {
+    if old.is_empty() || new.is_empty() {
+        operation.push(Part::Insert(new));
+        operation.push(Part::Delete(old.chars().count()));
+        return;
+    }
     let old: Vec<char> = old.chars().collect();
     let new: Vec<char> = new.chars().collect();
     let mut position = 0;
