@@ -4,6 +4,7 @@
 //!   calls       what the clients of all protocols do alike: calls, their turns, their time-outs
 //!   log         the replicated log: the order of all changes, durable on every replica
 //!   copy        a replica's state on its way into another, which no log can bring up
+//!   journal     large texts and sets, stored as a snapshot and the changes since
 //!   receipts    what a replica does once its writes are durable, where there is no replicated log
 //!   state       what the log's changes add up to: an engine, the position it stands at, and what each client did last
 //!   vocabulary  what their messages and notes have in common
@@ -17,6 +18,7 @@
 mod calls;
 pub mod chain;
 pub mod copy;
+mod journal;
 pub mod leaderless;
 pub mod log;
 pub mod multi_leader;

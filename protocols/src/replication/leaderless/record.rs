@@ -8,10 +8,11 @@
 //!   where contexts are pruned:    "t", update times
 //! ```
 
+use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use bytes::Bytes;
+use bytes::{BufMut, Bytes};
 use seedbed_sim::{Span, WallTime};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -187,9 +188,43 @@ impl Record {
 
     /// Whether it has everything that another has, so that merging that would change nothing.
     pub(super) fn covers(&self, other: &Self) -> bool {
-        let mut cells = other.cells();
-        cells.all(|(name, cell)| self.cell(name).is_some_and(|own| own.covers(cell)))
-            && self.times() == other.times()
+        // Both are sorted by name.
+        let mut own = self.cells();
+        other.cells().all(|(name, cell)| {
+            let found = own.find(|(it, _)| *it >= name);
+            found.is_some_and(|(it, own)| it == name && (own == cell || own.covers(cell)))
+        }) && self.times() == other.times()
+    }
+
+    /// Whether it holds a set or a list, whose cells change one at a time.
+    pub(super) fn has_elements(&self) -> bool {
+        self.cells().any(|(name, _)| name >= ITEM)
+    }
+
+    /// The cells that are new or changed since `old`, encoded as a record; `None` if a cell has disappeared.
+    pub(super) fn patch_since(&self, old: &Self) -> Option<Bytes> {
+        let mut patch = Vec::new();
+        let mut old_rows = Parts(&old.encoding).rows().peekable();
+        for (name, versions) in Parts(&self.encoding).rows() {
+            if old_rows.next_if(|(it, _)| *it == name) != Some((name, versions)) {
+                push_row(name, versions, &mut patch);
+            }
+        }
+        old_rows.next().is_none().then(|| patch.into())
+    }
+
+    /// Applies [patches](Self::patch_since) to a stored record; the error says what is wrong with their bytes.
+    pub(super) fn replay(snapshot: &Bytes, patches: &[Bytes]) -> Result<Self, String> {
+        let mut rows = BTreeMap::new();
+        for part in std::iter::once(snapshot).chain(patches) {
+            Self::decode(part.clone())?;
+            rows.extend(Parts(part).rows());
+        }
+        let mut encoding = Vec::new();
+        for (name, versions) in rows {
+            push_row(name, versions, &mut encoding);
+        }
+        Ok(Self::checked(encoding.into()))
     }
 
     /// Bytes on the wire.
@@ -239,6 +274,13 @@ impl<'a> Iterator for Parts<'a> {
         let (part, rest) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
         self.0 = rest;
         Some(part)
+    }
+}
+
+fn push_row(name: &[u8], versions: &[u8], out: &mut Vec<u8>) {
+    for part in [name, versions] {
+        out.put_u32_le(part.len() as u32);
+        out.put_slice(part);
     }
 }
 

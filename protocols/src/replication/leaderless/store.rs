@@ -13,6 +13,7 @@ use super::record::Record;
 use super::ring::KeyHash;
 use super::rings::{RingEpoch, Rings};
 use crate::inspect::{StartStatus, StorageStatus};
+use crate::replication::journal::Journals;
 use crate::replication::receipts::Receipts;
 use crate::replication::state::{engine_key, user_key, write_engine_key};
 use crate::storage::{
@@ -48,6 +49,8 @@ pub(super) struct Store {
     probe: Vec<u8>,
     /// What was written last, newest first.
     pub(super) latest: VecDeque<(Bytes, Record)>,
+    /// Large sets and lists.
+    journals: Journals<Record>,
     written: Lsn,
     receipts: Receipts<Receipt>,
 }
@@ -98,11 +101,17 @@ impl Store {
             hints: BTreeMap::new(),
             probe: Vec::new(),
             latest: VecDeque::new(),
+            journals: Journals::new(),
             written: Lsn::default(),
             receipts: Receipts::default(),
         };
         let mut found = Found::default();
-        for row in store.rows(disk)? {
+        let mut rows = store.rows(disk)?;
+        let replay =
+            |_: &[u8], snapshot: &Bytes, patches: &[Bytes]| Record::replay(snapshot, patches);
+        store.journals = Journals::recover(&rows, replay).map_err(Halt::Corrupt)?;
+        store.bring_up_to_date(&mut rows);
+        for row in rows {
             if let Some(key) = user_key(&row.key) {
                 let (key, record) = (row.key.slice_ref(key), decode(&row)?);
                 store.index(&key, Some(record.digest()));
@@ -128,7 +137,17 @@ impl Store {
         let (all, forward) = (Bounds::default(), ScanDirection::Forward);
         self.engine
             .scan(disk, None, all, forward, usize::MAX, &mut rows)?;
+        self.bring_up_to_date(&mut rows);
         Ok(rows)
+    }
+
+    /// Replaces the snapshots of records that have a journal by their current state.
+    fn bring_up_to_date(&self, rows: &mut [Row]) {
+        for row in rows {
+            if let Some(record) = user_key(&row.key).and_then(|key| self.journals.get(key)) {
+                row.value = record.encoding().clone();
+            }
+        }
     }
 
     /// A key has a record with this digest now.
@@ -140,6 +159,9 @@ impl Store {
 
     /// The record of a key; an empty one if there is none.
     pub(super) fn get(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<Record, Halt> {
+        if let Some(record) = self.journals.get(key) {
+            return Ok(record.clone());
+        }
         write_engine_key(key, &mut self.probe);
         let value = self.engine.get(disk, &self.probe, None)?;
         value.map_or_else(
@@ -155,8 +177,17 @@ impl Store {
         record: &Record,
     ) -> Result<(), Halt> {
         self.index(key, Some(record.digest()));
-        let value = record.encoding().clone();
-        self.written = self.engine.put(disk, engine_key(key), value)?;
+        let batch = match self
+            .journals
+            .append(key, record, |old| record.patch_since(old))
+        {
+            Some(entry) => vec![entry],
+            None => {
+                let kept = record.has_elements().then_some(record);
+                self.journals.snapshot(key, record.encoding().clone(), kept)
+            }
+        };
+        self.written = self.engine.write(disk, &batch)?;
         let place = self.latest.iter().position(|(known, _)| known == key);
         self.latest.remove(place.unwrap_or(LATEST_MAX - 1));
         self.latest.push_front((key.clone(), record.clone()));
@@ -165,7 +196,9 @@ impl Store {
 
     /// Removes a record without a trace.
     pub(super) fn remove(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<(), Halt> {
-        self.written = self.engine.delete(disk, engine_key(key))?;
+        let mut batch = self.journals.close(key);
+        batch.push(Change::Delete(engine_key(key)));
+        self.written = self.engine.write(disk, &batch)?;
         self.index(key, None);
         self.latest.retain(|(known, _)| known != key);
         Ok(())
@@ -223,7 +256,8 @@ impl Store {
         let mut changes = Vec::new();
         let mut records = Vec::new();
         for row in self.rows(disk)? {
-            if user_key(&row.key).is_some() {
+            if let Some(key) = user_key(&row.key) {
+                changes.extend(self.journals.close(key));
                 changes.push(Change::Delete(row.key));
             } else if row.key.starts_with(&prefix) {
                 let key = row.key.slice(prefix.len()..);

@@ -94,8 +94,7 @@ impl Record {
             self.merge_data(delta);
         }
         if let Update::Edits(edits) = &change.update {
-            let text = self.text.get_or_insert_with(|| Text::new(settings.texts));
-            text.apply(edits)
+            self.apply_edits(edits, settings)
                 .expect("edits come after those before them");
         }
         let version = Version::of(change)?;
@@ -176,7 +175,13 @@ impl Record {
         })
     }
 
-    fn merge_data(&mut self, delta: &Data) {
+    /// The error says what is wrong with the edits.
+    pub(super) fn apply_edits(&mut self, edits: &[u8], settings: &Settings) -> Result<(), String> {
+        let text = self.text.get_or_insert_with(|| Text::new(settings.texts));
+        text.apply(edits)
+    }
+
+    pub(super) fn merge_data(&mut self, delta: &Data) {
         match &mut self.data {
             Some(data) => data.merge(delta),
             None => self.data = Some(delta.clone()),

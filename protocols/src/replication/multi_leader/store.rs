@@ -1,5 +1,7 @@
 //! What a replica keeps on its disk: records, and the changes that its neighbours may lack.
 
+mod patch;
+
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
@@ -8,6 +10,7 @@ use imbl::Vector;
 use seedbed_sim::{Disk, Halt, NodeId, SyncTicket};
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+pub(super) use self::patch::Patch;
 use super::change::{Change, Stamp};
 use super::config::Settings;
 use super::handler::Surroundings;
@@ -18,6 +21,7 @@ use super::transform::Shared;
 use crate::inspect::{StartStatus, StorageStatus};
 use crate::kv::Content;
 use crate::ot::{ClientMessage, Revision};
+use crate::replication::journal::{self, Journals};
 use crate::replication::receipts::Receipts;
 use crate::replication::state::{engine_key, user_key};
 use crate::storage::{
@@ -63,6 +67,15 @@ pub(super) struct Store {
     numbers: BTreeMap<Bytes, u64>,
     /// What was written last, newest first.
     pub(super) latest: VecDeque<Latest>,
+    /// Large texts, sets and lists.
+    journals: Journals<Hashed>,
+}
+
+/// A record, with the hash of what clients read there.
+#[derive(Clone, Debug)]
+struct Hashed {
+    record: Arc<Record>,
+    hash: u64,
 }
 
 /// A record that was written a moment ago. Texts are large, and are mostly written again and again.
@@ -70,8 +83,8 @@ pub(super) struct Store {
 pub(super) struct Latest {
     pub(super) key: Bytes,
     pub(super) record: Arc<Record>,
-    /// As it is stored.
-    encoded: Bytes,
+    /// As it is stored; `None` if only a patch was written.
+    encoded: Option<Bytes>,
     /// Of what clients read.
     hash: u64,
 }
@@ -116,12 +129,18 @@ impl Store {
             held: 0,
             numbers: BTreeMap::new(),
             latest: VecDeque::new(),
+            journals: Journals::new(),
         };
-        for row in store.rows(disk)? {
+        let rows = store.rows(disk)?;
+        let replay = |key: &[u8], snapshot: &Bytes, patches: &[Bytes]| {
+            Ok(store.hashed(key, patch::replay(snapshot, patches, settings)?))
+        };
+        store.journals = Journals::recover(&rows, replay).map_err(Halt::Corrupt)?;
+        for row in rows {
             if let Some(key) = user_key(&row.key) {
                 store.index(&row.key.slice_ref(key));
                 store.key_count += 1;
-                let record = decode(&row)?;
+                let record = store.current(key, &row)?;
                 store.held ^= store.hash_of(key, &record);
                 let stamps = record.versions().iter().map(|it| it.stamp);
                 store.latest_stamp = stamps.fold(store.latest_stamp, Ord::max);
@@ -163,6 +182,14 @@ impl Store {
         Ok(rows)
     }
 
+    /// The record in a row, with the patches that were written after it.
+    fn current(&self, key: &[u8], row: &Row) -> Result<Arc<Record>, Halt> {
+        match self.journals.get(key) {
+            Some(current) => Ok(Arc::clone(&current.record)),
+            None => Ok(Record::decode(&row.value).map_err(Halt::Corrupt)?.into()),
+        }
+    }
+
     /// Remembers the number at the end of a key.
     fn index(&mut self, key: &Bytes) {
         let slash = key.iter().rposition(|byte| *byte == b'/');
@@ -181,25 +208,24 @@ impl Store {
     /// The record of a key, if there is one.
     pub(super) fn get(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<Option<Record>, Halt> {
         let found = self.find(disk, key)?;
-        Ok(found.map(|(record, _)| Record::clone(&record)))
+        Ok(found.map(|it| Record::clone(&it.record)))
     }
 
     /// The record of a key, and the hash of what clients read there.
-    fn find(
-        &mut self,
-        disk: &mut dyn Disk,
-        key: &Bytes,
-    ) -> Result<Option<(Arc<Record>, u64)>, Halt> {
+    fn find(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<Option<Hashed>, Halt> {
+        if let Some(current) = self.journals.get(key) {
+            return Ok(Some(current.clone()));
+        }
         let Some(encoded) = self.engine.get(disk, &engine_key(key), None)? else {
             return Ok(None);
         };
-        let is_it = |it: &&Latest| it.key == *key && it.encoded == encoded;
+        let is_it = |it: &&Latest| it.key == *key && it.encoded.as_ref() == Some(&encoded);
         if let Some(latest) = self.latest.iter().find(is_it) {
-            return Ok(Some((Arc::clone(&latest.record), latest.hash)));
+            let (record, hash) = (Arc::clone(&latest.record), latest.hash);
+            return Ok(Some(Hashed { record, hash }));
         }
         let record = Record::decode(&encoded).map_err(Halt::Corrupt)?;
-        let hash = self.hash_of(key, &record);
-        Ok(Some((record.into(), hash)))
+        Ok(Some(self.hashed(key, record)))
     }
 
     /// Applies a change, and returns the conflict that it meets.
@@ -213,10 +239,8 @@ impl Store {
         let (mut record, before) = self.get_or_add(disk, &change.key)?;
         let conflict = record.apply(change, &self.settings, here);
         let place = self.first + self.log.len() as u64;
-        let rows = vec![
-            self.replace(&change.key, before, record),
-            storage::Change::Put(log_key(place), change.encode()),
-        ];
+        let mut rows = self.replace(&change.key, before, record, Patch::of(&change.update));
+        rows.push(storage::Change::Put(log_key(place), change.encode()));
         self.write(disk, rows)?;
         self.seen.set(change.dot.actor, change.dot.counter);
         self.latest_stamp = self.latest_stamp.max(change.stamp);
@@ -230,12 +254,12 @@ impl Store {
         &mut self,
         disk: &mut dyn Disk,
         key: &Bytes,
-        change: impl FnOnce(&mut Shared),
+        change: impl FnOnce(&mut Shared) -> Patch<'static>,
     ) -> Result<(), Halt> {
         let (mut record, before) = self.get_or_add(disk, key)?;
-        change(record.shared_text());
-        let row = self.replace(key, before, record);
-        Ok(self.write(disk, vec![row])?)
+        let patch = change(record.shared_text());
+        let rows = self.replace(key, before, record, Some(patch));
+        Ok(self.write(disk, rows)?)
     }
 
     /// Writes rows as one batch, together with the request that they apply.
@@ -248,7 +272,7 @@ impl Store {
         self.written = self.engine.write(disk, &rows)?;
         for row in &rows {
             if let storage::Change::Put(stored, _) = row
-                && let Some(key) = user_key(stored)
+                && let Some(key) = user_key(stored).or_else(|| journal::record_key(stored))
             {
                 self.unsynced.insert(stored.slice_ref(key), self.written);
             }
@@ -261,6 +285,13 @@ impl Store {
         !self.unsynced.contains_key(key)
     }
 
+    fn hashed(&self, key: &[u8], record: Record) -> Hashed {
+        Hashed {
+            hash: self.hash_of(key, &record),
+            record: record.into(),
+        }
+    }
+
     fn hash_of(&self, key: &[u8], record: &Record) -> u64 {
         let content = record.content(&self.settings).map(Content::into_bytes);
         content.map_or(0, |it| xxh3_64_with_seed(&it, xxh3_64(key)))
@@ -268,7 +299,7 @@ impl Store {
 
     /// The record of a key, which has one from now on, and the hash of what clients read there.
     fn get_or_add(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<(Record, u64), Halt> {
-        if let Some((record, hash)) = self.find(disk, key)? {
+        if let Some(Hashed { record, hash }) = self.find(disk, key)? {
             return Ok((Record::clone(&record), hash));
         }
         self.index(key);
@@ -276,19 +307,37 @@ impl Store {
         Ok((Record::default(), 0))
     }
 
-    /// A key has another record from now on, where the hash was `before`. Returns what is to be written.
-    fn replace(&mut self, key: &Bytes, before: u64, record: Record) -> storage::Change {
-        let (hash, encoded) = (self.hash_of(key, &record), record.encode());
-        self.held ^= before ^ hash;
+    /// A key has another record from now on, where the hash was `before`. `patch` is the difference, if it is small. Returns what is to
+    /// be written.
+    fn replace(
+        &mut self,
+        key: &Bytes,
+        before: u64,
+        record: Record,
+        patch: Option<Patch<'_>>,
+    ) -> Vec<storage::Change> {
+        let current = self.hashed(key, record);
+        self.held ^= before ^ current.hash;
+        let entry = |_: &Hashed| patch.as_ref().map(Patch::encode);
+        let (rows, encoded) = match self.journals.append(key, &current, entry) {
+            Some(row) => (vec![row], None),
+            None => {
+                let record = &current.record;
+                let can_grow = record.text().is_some() || record.data().is_some();
+                let (kept, encoded) = (can_grow.then_some(&current), record.encode());
+                let rows = self.journals.snapshot(key, encoded.clone(), kept);
+                (rows, Some(encoded))
+            }
+        };
         self.latest.retain(|it| it.key != *key);
         self.latest.push_front(Latest {
             key: key.clone(),
-            record: record.into(),
-            encoded: encoded.clone(),
-            hash,
+            record: current.record,
+            encoded,
+            hash: current.hash,
         });
         self.latest.truncate(LATEST_MAX);
-        storage::Change::Put(engine_key(key), encoded)
+        rows
     }
 
     /// Removes the oldest changes, many at a time.
@@ -339,7 +388,7 @@ impl Store {
             conflicts.extend(conflict.map(|it| (key.clone(), it)));
             let stamps = record.versions().iter().map(|it| it.stamp);
             self.latest_stamp = stamps.fold(self.latest_stamp, Ord::max);
-            rows.push(self.replace(key, before, record));
+            rows.extend(self.replace(key, before, record, None));
         }
         self.seen.join(seen);
         self.cut.join(seen);
@@ -356,7 +405,7 @@ impl Store {
         let mut records = Vec::new();
         for row in self.rows(disk)? {
             if let Some(key) = user_key(&row.key) {
-                records.push((row.key.slice_ref(key), Arc::new(decode(&row)?)));
+                records.push((row.key.slice_ref(key), self.current(key, &row)?));
             }
         }
         Ok(records)
@@ -436,8 +485,4 @@ impl Store {
 
 fn log_key(place: u64) -> Bytes {
     [&[LOG][..], &place.to_be_bytes()].concat().into()
-}
-
-fn decode(row: &Row) -> Result<Record, Halt> {
-    Record::decode(&row.value).map_err(Halt::Corrupt)
 }

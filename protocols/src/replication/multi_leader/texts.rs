@@ -4,18 +4,21 @@
 //! A client writes the whole text, as a web form does, and sends the one along that it has seen before. So its leader can tell what was typed,
 //! also if others have typed meanwhile. Who writes a text that it has never seen replaces it.
 
+mod versions;
+
 use std::hash::{Hash, Hasher};
 
 use bytes::Bytes;
 use ropey::Rope;
 
+use self::versions::{push_versions, read_versions};
 use super::parts::{Parts, push_number, push_part};
 use super::transform::Shared;
 use crate::crdt::sequence::{Document, InsertionOrder, Operation};
 use crate::kv::{CausalContext, Operation as Request};
-use crate::merge::{Version, VersionGraph};
+use crate::merge::VersionGraph;
 use crate::ot::{Component, Side, TextOperation};
-use crate::versioning::{ActorId, Dot, VersionVector};
+use crate::versioning::{ActorId, VersionVector};
 
 /// How concurrent edits of a text are merged.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
@@ -130,6 +133,8 @@ impl Text {
                 for version in other.versions_after(own.known()) {
                     own.insert(version);
                 }
+                // The graph remembers the result for readers.
+                own.merged();
                 Ok(())
             }
             (Self::Shared(own), Self::Shared(other)) => {
@@ -232,39 +237,4 @@ fn replacements(operation: &TextOperation) -> Vec<(usize, usize, String)> {
         }
     }
     edits
-}
-
-/// Appends the versions that are not in `known`.
-fn push_versions(graph: &VersionGraph<Rope>, known: &VersionVector, out: &mut Vec<u8>) {
-    for version in graph.versions_after(known) {
-        push_number(version.parents.len() as u64, out);
-        for dot in [&[version.id][..], &version.parents].concat() {
-            push_number(dot.actor.0.into(), out);
-            push_number(dot.counter, out);
-        }
-        push_number(version.ancestor_count, out);
-        push_number(version.delta_bytes as u64, out);
-        push_part(version.value.to_string().as_bytes(), out);
-    }
-}
-
-fn read_versions(graph: &mut VersionGraph<Rope>, parts: &mut Parts<'_>) -> Result<(), String> {
-    while !parts.0.is_empty() {
-        let parent_count = parts.number()?;
-        let id = parts.dot()?;
-        let parents: Result<Vec<Dot>, String> = (0..parent_count).map(|_| parts.dot()).collect();
-        let version = Version {
-            id,
-            parents: parents?,
-            ancestor_count: parts.number()?,
-            delta_bytes: parts.number()? as usize,
-            value: str::from_utf8(parts.part()?)
-                .map_err(|error| error.to_string())?
-                .into(),
-        };
-        if !graph.insert(version.into()) {
-            return Err("a version without those before it".to_owned());
-        }
-    }
-    Ok(())
 }

@@ -32,7 +32,7 @@ use super::neighbours::now;
 use super::node::{Cx, Handled};
 use super::parts::{Parts, push_number, push_part, push_vector};
 use super::replica::Replica;
-use super::store::Receipt;
+use super::store::{Patch, Receipt};
 use super::texts::{Text, Texts, intended};
 use crate::ot::{
     Client, ClientMessage, CommittedOperation, Revision, Server, ServerMessage, TextOperation,
@@ -67,12 +67,24 @@ impl Shared {
         self.client.text().to_string().into()
     }
 
-    /// Makes the text what a user has written.
-    pub(super) fn write(&mut self, actor: ActorId, text: &str) {
-        self.client.identify(actor);
+    /// Makes the text what a user has written, and returns the edit.
+    pub(super) fn write(&mut self, actor: ActorId, text: &str) -> TextOperation {
         let difference = TextOperation::difference(self.client.text(), &text.into());
-        let edited = self.client.edit(difference);
+        let edited = self.edit(actor, difference.clone());
         edited.expect("the difference fits the text");
+        difference
+    }
+
+    /// Applies a user's edit. The error says why it does not fit the text.
+    pub(super) fn edit(&mut self, actor: ActorId, edit: TextOperation) -> Result<(), String> {
+        self.client.identify(actor);
+        self.client.edit(edit).map_err(|error| error.to_string())?;
+        Ok(())
+    }
+
+    /// Remembers an edit that the first leader has ordered, until it becomes a change.
+    pub(super) fn push_ordered(&mut self, edit: CommittedOperation) {
+        self.ordered.push(edit);
     }
 
     /// The edits that wait for the first leader, and their number.
@@ -245,7 +257,8 @@ impl Replica {
         let actor = self.actor;
         let write = |shared: &mut Shared| {
             let current = shared.client.text().to_string();
-            shared.write(actor, &intended(&current, &asked.seen, text));
+            let edit = shared.write(actor, &intended(&current, &asked.seen, text));
+            Patch::Typed(actor, edit)
         };
         self.store.change_text(cx.disk(), key, write)?;
         self.when_durable(Receipt::Answer(asked.client, answer), cx)?;
@@ -334,7 +347,10 @@ impl Replica {
             return Ok(());
         };
         let revision = committed.revision;
-        let add = |shared: &mut Shared| shared.ordered.push(committed);
+        let add = |shared: &mut Shared| {
+            shared.push_ordered(committed.clone());
+            Patch::Ordered(committed)
+        };
         self.store.change_text(cx.disk(), key, add)?;
         match self.config.settings.planted {
             Planted::OrderBeforeDurable => self.order(key, revision, cx),

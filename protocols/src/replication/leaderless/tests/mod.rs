@@ -4,6 +4,7 @@ mod cases;
 mod cluster;
 mod clusters;
 mod failures;
+mod growth;
 mod members;
 mod properties;
 mod reads;

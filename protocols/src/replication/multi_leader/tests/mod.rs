@@ -1,6 +1,7 @@
 mod catching_up;
 mod cluster;
 mod conflicts;
+mod growth;
 mod handlers;
 mod order;
 mod properties;

@@ -1,0 +1,52 @@
+//! Large sets and lists: what is written grows with the changes, and a restart loses nothing.
+
+use bytes::Bytes;
+use seedbed_sim::{CrashPolicy, Disk, NodeId};
+
+use super::super::Settings;
+use super::cluster::{Cluster, delete, texts};
+use crate::kv::{CausalContext, Operation};
+use crate::storage::EngineKind;
+
+fn element(number: usize) -> String {
+    format!("{:0100}", number * 7_919 % 1_000)
+}
+
+/// Restarts all replicas, and checks that each holds these elements.
+fn assert_survives(cluster: &mut Cluster, expected: &[String]) {
+    for replica in cluster.replicas() {
+        cluster.host.crash(replica);
+        cluster.host.boot(replica);
+        assert_eq!(texts(cluster.contents(replica).get(&b"k"[..])), expected);
+    }
+    cluster.host.drain();
+}
+
+#[test]
+fn changing_a_large_set_writes_the_element_and_not_the_set() {
+    let mut cluster = Cluster::new(Settings::new(3), EngineKind::Hash, CrashPolicy::Drop);
+    let written_bytes = |it: &Cluster| it.host.node(NodeId(0)).disk.counters().written_bytes;
+    let mut expected = Vec::new();
+    for number in 0..200 {
+        let key = Bytes::from("k");
+        let operation = if number % 5 == 4 {
+            let element = Bytes::from(expected.remove(number % expected.len()));
+            Operation::Remove { key, element }
+        } else {
+            expected.push(element(number));
+            expected.sort_unstable();
+            let element = element(number).into();
+            Operation::Add { key, element }
+        };
+        cluster.answer(operation, CausalContext::default());
+        if number % 45 == 44 {
+            assert_survives(&mut cluster, &expected);
+        }
+    }
+    // Writing the whole set each time would take about 20,000 bytes for each write.
+    let per_write = written_bytes(&cluster) / 200;
+    assert!(per_write < 2_000, "{per_write} bytes for each write");
+    assert_survives(&mut cluster, &expected);
+    cluster.answer(delete("k"), CausalContext::default());
+    assert_survives(&mut cluster, &[]);
+}

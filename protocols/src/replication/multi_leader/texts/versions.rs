@@ -1,0 +1,79 @@
+//! The encoding of a text's versions for three-way merging.
+//!
+//! A short version is encoded whole. A long one is encoded as its difference from its first parent, as Git does in a pack file. Decoded
+//! versions then also share most of their memory.
+
+use ropey::Rope;
+
+use crate::merge::{Version, VersionGraph};
+use crate::ot::TextOperation;
+use crate::replication::multi_leader::change::push_dot;
+use crate::replication::multi_leader::parts::{Parts, push_number, push_part};
+use crate::versioning::{Dot, VersionVector};
+
+/// Shorter versions are encoded whole.
+const DIFFERENCE_BYTES_MIN: usize = 1024;
+
+/// The first byte of a difference. UTF-8 never contains it.
+const DIFFERENCE: u8 = 0xFF;
+
+/// Appends the versions that are not in `known`.
+pub(super) fn push_versions(graph: &VersionGraph<Rope>, known: &VersionVector, out: &mut Vec<u8>) {
+    for version in graph.versions_after(known) {
+        push_number(version.parents.len() as u64, out);
+        for dot in [&[version.id][..], &version.parents].concat() {
+            push_dot(dot, out);
+        }
+        push_number(version.ancestor_count, out);
+        push_number(version.delta_bytes as u64, out);
+        match first_parent(graph, &version.parents) {
+            Some(parent) if version.value.len_bytes() >= DIFFERENCE_BYTES_MIN => {
+                let mut part = vec![DIFFERENCE];
+                TextOperation::difference(parent, &version.value).encode(&mut part);
+                push_part(&part, out);
+            }
+            _ => push_part(version.value.to_string().as_bytes(), out),
+        }
+    }
+}
+
+/// Adds the versions in `parts` to the graph. The error says what is wrong with them.
+pub(super) fn read_versions(
+    graph: &mut VersionGraph<Rope>,
+    parts: &mut Parts<'_>,
+) -> Result<(), String> {
+    let orphan = "a version without those before it";
+    while !parts.0.is_empty() {
+        let parent_count = parts.number()?;
+        let id = parts.dot()?;
+        let parents: Result<Vec<Dot>, String> = (0..parent_count).map(|_| parts.dot()).collect();
+        let parents = parents?;
+        let (ancestor_count, delta_bytes) = (parts.number()?, parts.number()? as usize);
+        let value = match parts.part()? {
+            [DIFFERENCE, difference @ ..] => {
+                let mut text = first_parent(graph, &parents).ok_or(orphan)?.clone();
+                let difference = TextOperation::decode(difference).map_err(|it| it.to_string())?;
+                difference.apply(&mut text).map_err(|it| it.to_string())?;
+                text
+            }
+            text => str::from_utf8(text).map_err(|it| it.to_string())?.into(),
+        };
+        let version = Version {
+            id,
+            parents,
+            ancestor_count,
+            value,
+            delta_bytes,
+        };
+        if !graph.insert(version.into()) {
+            return Err(orphan.to_owned());
+        }
+    }
+    // The graph remembers the result, so readers and later merges do not repeat the work.
+    graph.merged();
+    Ok(())
+}
+
+fn first_parent<'a>(graph: &'a VersionGraph<Rope>, parents: &[Dot]) -> Option<&'a Rope> {
+    Some(&graph.get(*parents.first()?)?.value)
+}
