@@ -124,7 +124,7 @@ impl Lab for Catalog {
     fn run(&self, run: &Run) -> Result<ReportText, String> {
         let edited = (run.scenario.as_str(), run.change.as_ref());
         let session = self.open(edited, &run.file_name(), run.seed, Keep::Digest)?;
-        let report = session.report();
+        let report = session.narrated_report();
         check_expectations(run, &report)?;
         let wrapped = |columns| match &run.part {
             None => Ok(report.to_short_text(columns)),

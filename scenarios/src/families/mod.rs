@@ -23,6 +23,7 @@
 pub(crate) mod bugs;
 pub(crate) mod declared;
 mod external;
+mod milestones;
 pub(crate) mod services;
 mod wiring;
 

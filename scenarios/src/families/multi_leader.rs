@@ -375,6 +375,10 @@ impl Hosted for Node {
         a == b
     }
 
+    fn milestone(note: &Note, name: &dyn Fn(NodeId) -> String) -> Option<String> {
+        crate::families::milestones::of_multi_leader(note, name)
+    }
+
     fn tell(note: &Note, names: &[String]) -> String {
         note.sentence(|node| &names[node.index()])
     }

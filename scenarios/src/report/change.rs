@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::expectations::Outcome;
 use super::page::Page;
-use super::{Report, replay_command, shell_word, short, text};
+use super::{NarratedReport, Report, replay_command, shell_word, short, text};
 use crate::bounds;
 
 /// The report of a run with changed settings. Its JSON is that of [`Report`] with four more fields.
@@ -23,6 +23,9 @@ pub struct ChangedRun {
     pub replay: String,
     #[serde(skip)]
     still_violated: Vec<String>,
+    /// The changed run with its story, if that is known.
+    #[serde(skip)]
+    narrated: Option<NarratedReport>,
 }
 
 impl ChangedRun {
@@ -52,6 +55,16 @@ impl ChangedRun {
                 |command, setting| format!("{command} --set {}", shell_word(setting)),
             ),
             report,
+            narrated: None,
+        }
+    }
+
+    /// Like [`new`](Self::new), for a report with a story. The text and [`to_json`](Self::to_json) include the story.
+    pub fn narrated(original: &Report, report: NarratedReport, settings: &[String]) -> Self {
+        let run = Self::new(original, report.report.clone(), settings);
+        Self {
+            narrated: Some(report),
+            ..run
         }
     }
 
@@ -76,17 +89,30 @@ impl ChangedRun {
 
     /// Like [`Report::to_json`].
     pub fn to_json(&self) -> String {
-        serde_json::to_string(self).expect("a report holds only numbers, strings and lists")
+        let json =
+            serde_json::to_string(self).expect("a report holds only numbers, strings and lists");
+        match self.narrated {
+            Some(_) => self.with_story().extend_json(&json),
+            None => json,
+        }
     }
 
     /// Like [`Report::to_short_text`], starting with what the change did.
     pub fn to_short_text(&self, width: usize) -> String {
-        short::render(&self.report, width, Some(self)).into_text()
+        short::render(&self.with_story(), width, Some(self)).into_text()
     }
 
     /// Like [`Report::to_detailed_text`], with what the change did.
     pub fn to_detailed_text(&self, width: usize) -> String {
-        text::render(&self.report, width, Some(self)).into_text()
+        text::render(&self.with_story(), width, Some(self)).into_text()
+    }
+
+    fn with_story(&self) -> NarratedReport {
+        let report = self.report.clone();
+        match self.narrated.clone() {
+            Some(narrated) => NarratedReport { report, ..narrated },
+            None => report.into(),
+        }
     }
 
     pub(super) fn render_effects(&self, out: &mut Page) {

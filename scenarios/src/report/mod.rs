@@ -11,22 +11,27 @@
 //!                      └──► to_text            the detailed text at 100 columns
 //! ```
 //!
-//! A [`ChangedRun`] adds to a report what a change of settings cured or broke.
+//! A [`NarratedReport`] adds the story of the run, which the session derives, and the availability of reads and of writes. All text
+//! is rendered from that type; a plain [`Report`] has an empty story. A [`ChangedRun`] adds what a change of settings cured or broke.
 //!
 //! Latencies count from when the workload *meant* an operation to begin, so that a client that waits for a slow answer
 //! does not hide how long the next one would have waited (Gil Tene's "coordinated omission"). They are gathered in a
 //! histogram of three significant digits; acknowledged operations only.
 
 mod change;
+mod clients;
 mod expectations;
 mod facts;
 mod latency;
 mod leaders;
+mod narrated;
 mod page;
 pub(crate) mod roles;
 mod sections;
 mod short;
 mod storage;
+mod story;
+mod summary;
 #[cfg(test)]
 mod tests;
 pub(crate) mod text;
@@ -35,7 +40,9 @@ pub use change::ChangedRun;
 pub use facts::{CommitFacts, ExpectationFact, FaultFact, RunFacts, WriteWait};
 pub use latency::Latency;
 pub use leaders::{CommitReport, FailoverReport, ParkedReport, VacancyReport, WaitReport};
+pub use narrated::NarratedReport;
 pub use storage::{Number, StorageReport};
+pub use story::StoryLine;
 
 use seedbed_sim::Instant;
 use serde::Serialize;
@@ -334,20 +341,18 @@ impl Report {
     /// The short report, wrapped at `width` columns: one story for each anomaly, a line for each verdict, the tables that
     /// explain them, and the expectations. Only the replay command can be wider, so that it can be pasted.
     pub fn to_short_text(&self, width: usize) -> String {
-        short::render(self, width, None).into_text()
+        NarratedReport::from(self.clone()).to_short_text(width)
     }
 
     /// The report with every story and every table, wrapped at `width` columns.
     pub fn to_detailed_text(&self, width: usize) -> String {
-        text::render(self, width, None).into_text()
+        NarratedReport::from(self.clone()).to_detailed_text(width)
     }
 
     /// One part of the detailed report with its heading, such as `Verdicts`, or the short report's `What happened`, wrapped at
     /// `width` columns. Returns `None` if no part has this title.
     pub fn part_text(&self, title: &str, width: usize) -> Option<String> {
-        text::render(self, width, None)
-            .part(title)
-            .or_else(|| short::render(self, width, None).part(title))
+        NarratedReport::from(self.clone()).part_text(title, width)
     }
 }
 

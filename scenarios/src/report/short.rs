@@ -1,9 +1,20 @@
 //! The short report: what happened, the verdicts, and only the tables that help to explain them.
 
 use super::page::Page;
+use super::story::{Excerpt, Limits};
+use super::summary::NOTABLE_OUTAGE;
 use super::text::{self, plural};
-use super::{ChangedRun, Report, VerdictReport, expectations, leaders, replay_command, sections};
+use super::{
+    ChangedRun, NarratedReport, Report, VerdictReport, clients, expectations, leaders,
+    replay_command, sections,
+};
 use crate::bounds::{self, Measured};
+use crate::checkers;
+
+const STORY_LIMITS: Limits = Limits {
+    lines: 14,
+    repetitions: 3,
+};
 
 /// A nemesis injects dozens of faults; the detailed report lists them all.
 const FAULTS_SHOWN: usize = 6;
@@ -20,7 +31,7 @@ enum Table {
     Storage,
 }
 
-pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun>) -> Page {
+pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&ChangedRun>) -> Page {
     let mut page = Page::new(columns);
     let out = &mut page;
     out.heading(&report.title, "=");
@@ -28,8 +39,13 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
         change.render_effects(out);
     }
     what_happened(out, report);
+    text::cause(out, report);
+    text::warnings(out, report);
     text::verdicts(out, report);
-    text::faults(out, report, FAULTS_SHOWN);
+    // A story includes the faults.
+    if report.story.is_empty() {
+        text::faults(out, report, FAULTS_SHOWN);
+    }
     leaders::failovers(out, report);
     text::divergence(out, report);
     for section in &report.sections {
@@ -40,11 +56,10 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
         match table {
             Table::Latency => text::latencies(out, report),
             Table::Lag => text::lag(out, report),
-            Table::Clients => text::measures(out, report),
+            Table::Clients => clients::render(out, report),
             Table::Storage => text::storage(out, report),
         }
     }
-    text::warnings(out, report);
     expectations::render(out, report, change);
     text::identity(out, report);
     // A command that is broken across lines can't be pasted.
@@ -57,37 +72,76 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
     page
 }
 
-fn what_happened(out: &mut Page, report: &Report) {
+fn what_happened(out: &mut Page, report: &NarratedReport) {
     out.section("What happened");
+    if !report.summary.is_empty() {
+        out.paragraph("", &report.summary.join(" "));
+        out.line("");
+    }
+    let excerpt = Excerpt::new(report, STORY_LIMITS);
+    if !report.story.is_empty() {
+        excerpt.render(out);
+        out.line("");
+    }
     let anomalies = anomalies(&report.verdicts);
     if anomalies.is_empty() {
-        let open = report.verdicts.iter().filter(|it| it.holds.is_none());
-        let outcome = match open.count() as u64 {
-            0 => "No check found a violation.".to_owned(),
-            open => format!(
-                "No check found a violation, but {} reached no verdict.",
-                plural(open, "check")
-            ),
-        };
-        out.paragraph("", &outcome);
+        out.paragraph("", &no_violation(report));
         out.line("");
     }
     for anomaly in &anomalies {
-        text::story(out, anomaly[0]);
+        text::story(out, anomaly[0], &excerpt.repeated_times(anomaly[0]));
         for other in &anomaly[1..] {
-            // A violation that shows at another moment is a consequence that the story has not mentioned.
-            let text = if other.at_ms == anomaly[0].at_ms {
-                format!("This also violates {}.", other.check)
-            } else {
-                format!("This also violates {}: {}.", other.check, other.summary)
-            };
-            out.paragraph("  ", &text);
+            out.paragraph("  ", &also_violated(anomaly[0], other));
         }
         out.line("");
     }
     text::operations(out, report);
     if !report.expectations_hold() {
         out.paragraph(&text::label("ended"), &report.ended);
+    }
+}
+
+/// Says that no check failed, and why that may mean little.
+fn no_violation(report: &Report) -> String {
+    let counts = report.operations;
+    let open = report.verdicts.iter().filter(|it| it.holds.is_none());
+    let open = open.count() as u64;
+    let misses_loss = report.loss.is_some_and(|loss| loss.lost > 0)
+        && report
+            .verdicts
+            .iter()
+            .all(|it| it.check != "no-lost-update");
+    let caveat = if counts.ok + counts.fail + counts.info == 0 {
+        ", but the run had no operations to check".to_owned()
+    } else if counts.ok == 0 {
+        ", but no operation succeeded, so there was little to check".to_owned()
+    } else if misses_loss {
+        ", but no-lost-update is checked only if an [[expect]] table names it".to_owned()
+    } else if open > 0 {
+        format!(", but {} reached no verdict", plural(open, "check"))
+    } else {
+        String::new()
+    };
+    format!("No check found a violation{caveat}.")
+}
+
+/// Names another guarantee that the anomaly of `first` violates.
+fn also_violated(first: &VerdictReport, other: &VerdictReport) -> String {
+    let name = other.check.split(' ').next().unwrap_or_default();
+    match checkers::find(name) {
+        // A violation that shows at another moment is a consequence that the story has not mentioned.
+        Some(entry) if other.at_ms == first.at_ms => {
+            let promise = entry.promise.trim_end_matches('.');
+            let (initial, rest) = promise.split_at(1);
+            // Some promises begin with the guarantee's full name.
+            let that = if promise.contains(':') { "" } else { "that " };
+            format!(
+                "This also violates {}, which promises {that}{}{rest}.",
+                other.check,
+                initial.to_lowercase()
+            )
+        }
+        _ => format!("This also violates {}: {}.", other.check, other.summary),
     }
 }
 
@@ -120,7 +174,7 @@ fn is_same_anomaly(one: &VerdictReport, other: &VerdictReport) -> bool {
     revealed_both || is_within(one, other) || is_within(other, one)
 }
 
-fn relevant_tables(report: &Report) -> Vec<Table> {
+fn relevant_tables(report: &NarratedReport) -> Vec<Table> {
     let expected: Vec<Table> = report
         .expectations
         .iter()
@@ -134,7 +188,13 @@ fn relevant_tables(report: &Report) -> Vec<Table> {
         Table::Latency => uneventful,
         Table::Lag => uneventful || follower_answered_a_witness(report),
         Table::Clients => {
-            report.availability.outages > 0 || report.loss.is_some_and(|loss| loss.lost > 0)
+            let mut separate = report
+                .read_availability
+                .iter()
+                .chain(&report.write_availability);
+            report.availability.outages > 0
+                || separate.any(|it| it.longest_outage_ns >= NOTABLE_OUTAGE.as_nanos())
+                || report.loss.is_some_and(|loss| loss.lost > 0)
         }
         Table::Storage => false,
     };

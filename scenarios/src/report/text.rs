@@ -6,8 +6,10 @@ use seedbed_sim::{Instant, Span};
 
 use super::page::{Column, Page, Row};
 use super::roles::{NamedRole, label_in_role};
+use super::story::{Excerpt, Limits};
 use super::{
-    ChangedRun, Latency, Report, StorageReport, VerdictReport, expectations, leaders, sections,
+    ChangedRun, Latency, NarratedReport, Report, StorageReport, VerdictReport, clients,
+    expectations, leaders, sections,
 };
 use crate::history::without_padding;
 use crate::measures::grouped;
@@ -31,7 +33,12 @@ pub(crate) fn measure_title(title: &str) -> &str {
     }
 }
 
-pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun>) -> Page {
+const STORY_LIMITS: Limits = Limits {
+    lines: 200,
+    repetitions: usize::MAX,
+};
+
+pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&ChangedRun>) -> Page {
     let mut out = Page::new(columns);
     head(&mut out, report);
     summary(&mut out, report);
@@ -39,18 +46,20 @@ pub(super) fn render(report: &Report, columns: usize, change: Option<&ChangedRun
         out.line(&format!("{}{}", label("replay"), change.replay));
         change.render_effects(&mut out);
     }
+    timeline(&mut out, report);
     nemeses(&mut out, report);
     faults(&mut out, report, usize::MAX);
     verdicts(&mut out, report);
     for verdict in report.verdicts.iter().filter(|v| !v.story.is_empty()) {
         out.line("");
-        story(&mut out, verdict);
+        story(&mut out, verdict, &[]);
     }
+    cause(&mut out, report);
     latencies(&mut out, report);
     leaders::commits(&mut out, report.commits.as_ref());
     lag(&mut out, report);
     leaders::failovers(&mut out, report);
-    measures(&mut out, report);
+    clients::render(&mut out, report);
     divergence(&mut out, report);
     storage(&mut out, report);
     warnings(&mut out, report);
@@ -78,6 +87,26 @@ fn summary(out: &mut Page, report: &Report) {
     field(out, "ended", &report.ended);
     field(out, "events", &grouped(report.events));
     operations(out, report);
+}
+
+fn timeline(out: &mut Page, report: &NarratedReport) {
+    if report.summary.is_empty() && report.story.is_empty() {
+        return;
+    }
+    out.section("Timeline");
+    if !report.summary.is_empty() {
+        out.paragraph("", &report.summary.join(" "));
+    }
+    Excerpt::new(report, STORY_LIMITS).render(out);
+}
+
+pub(super) fn cause(out: &mut Page, report: &NarratedReport) {
+    if !report.cause.is_empty() {
+        out.section("Why");
+    }
+    for paragraph in &report.cause {
+        out.paragraph("", paragraph);
+    }
 }
 
 /// The lines that identify a run.
@@ -154,10 +183,16 @@ pub(super) fn verdicts(out: &mut Page, report: &Report) {
     }
 }
 
-pub(super) fn story(out: &mut Page, verdict: &VerdictReport) {
+/// The story of a violation, without its lines at the `omitted_times`.
+pub(super) fn story(out: &mut Page, verdict: &VerdictReport, omitted_times: &[String]) {
     out.paragraph("", &format!("{}: {}.", verdict.check, verdict.summary));
     for text in &verdict.story {
-        story_line(out, text);
+        match split_time(text) {
+            Some((time, _)) if omitted_times.iter().any(|it| it == time.trim()) => {}
+            // The text hangs beside its time, so that the times form a column.
+            Some((time, rest)) => out.paragraph(&format!("  {time}  "), rest),
+            None => out.paragraph("  ", text),
+        }
     }
 }
 
@@ -185,20 +220,14 @@ fn judgement(verdict: &VerdictReport) -> String {
     }
 }
 
-/// A line of a story hangs below its clock, so that the times stand in a column of their own.
-fn story_line(out: &mut Page, text: &str) {
-    let (first, rest) = match text.find(" ms  ") {
-        Some(end)
-            if text[..end]
-                .trim()
-                .bytes()
-                .all(|b| b.is_ascii_digit() || b == b'.') =>
-        {
-            text.split_at(end + " ms  ".len())
-        }
-        _ => ("", text),
-    };
-    out.paragraph(&format!("  {first}"), rest);
+/// The time with which a line of a violation's story begins, and the rest of the line.
+fn split_time(line: &str) -> Option<(&str, &str)> {
+    let start = line.len() - line.trim_start().len();
+    let end = start + line[start..].find("  ")?;
+    let is_time = line[start..end]
+        .split(' ')
+        .all(|word| is_time_unit(word) || word.bytes().all(|b| b.is_ascii_digit() || b == b'.'));
+    is_time.then(|| (&line[..end], &line[end + 2..]))
 }
 
 pub(super) fn latencies(out: &mut Page, report: &Report) {
@@ -236,6 +265,8 @@ pub(super) fn lag(out: &mut Page, report: &Report) {
         return;
     }
     out.section("Follower lag at its worst");
+    // Not every protocol reports the size of its entries.
+    let has_bytes = report.lag.iter().any(|lag| lag.bytes_max > 0);
     let rows = report.lag.iter().map(|lag| {
         let entries = match lag.entries_max {
             1 => "1 entry".to_owned(),
@@ -248,118 +279,15 @@ pub(super) fn lag(out: &mut Page, report: &Report) {
             } else {
                 label_in_role(&name, NamedRole::Follower)
             },
-            cells: vec![entries, plural(lag.bytes_max, "byte"), millis(lag.ms_max)],
+            cells: std::iter::once(entries)
+                .chain(has_bytes.then(|| plural(lag.bytes_max, "byte")))
+                .chain([millis(lag.ms_max)])
+                .collect(),
         }
     });
-    let columns = [20, 22, 16].map(|width| Column::new("", width));
+    let widths: &[usize] = if has_bytes { &[20, 22, 16] } else { &[20, 16] };
+    let columns: Vec<Column> = widths.iter().map(|&it| Column::new("", it)).collect();
     out.table("", &columns, &rows.collect::<Vec<_>>());
-}
-
-pub(super) fn measures(out: &mut Page, report: &Report) {
-    out.section("What clients saw of it");
-    let stale = match report.staleness {
-        None => "not measured: reads do not say which write they saw".to_owned(),
-        Some(measured) if measured.stale == 0 => {
-            format!("none of {} reads", grouped(measured.reads))
-        }
-        Some(measured) => format!(
-            "{} of {} reads, at worst {} and {} behind",
-            grouped(measured.stale),
-            grouped(measured.reads),
-            plural(measured.versions.max, "version"),
-            Span::from_micros(measured.time_us.max)
-        ),
-    };
-    let availability = report.availability;
-    let outages = outages_in_words(
-        availability.outages,
-        availability.unavailable_ns,
-        availability.longest_outage_ns,
-    );
-    let unmeasured = ["execute", "create", "add", "append", "insert", "enqueue"];
-    let mut functions = report.latencies.iter().map(|it| it.f.as_str());
-    let lost = match report.loss {
-        None if functions.any(|it| unmeasured.contains(&it)) => {
-            "not measured: operations do not say what keys should hold".to_owned()
-        }
-        None => "not measured: the replicas did not settle".to_owned(),
-        Some(loss) => format!(
-            "{} of {}",
-            if loss.lost == 0 {
-                "none".to_owned()
-            } else {
-                grouped(loss.lost)
-            },
-            plural(loss.acknowledged, "acknowledged update")
-        ),
-    };
-    let mut told = vec![("stale", stale)];
-    if report.failovers.is_empty() {
-        told.push(("outages", outages));
-    } else {
-        told.push((
-            "outages",
-            format!("{FAILOVER_OUTAGES}: {}", failover_outages(report)),
-        ));
-        told.push(("", format!("{CLIENT_OUTAGES}: {outages}")));
-    }
-    told.push(("lost", lost));
-    let dropped: u64 = report.failovers.iter().map(|failover| failover.lost).sum();
-    if report.loss.is_some_and(|loss| loss.lost < dropped) {
-        told.push((
-            "",
-            format!(
-                "failovers dropped {}; an update that was overwritten later does not count here",
-                grouped(dropped)
-            ),
-        ));
-    }
-    if let Some(apart) = &report.apart {
-        let text = match apart.times {
-            0 => "replicas always agreed".to_owned(),
-            times => format!(
-                "replicas differed {}, {} in total, the longest {}",
-                plural(times, "time"),
-                millis(apart.total_ms),
-                millis(apart.longest_ms)
-            ),
-        };
-        told.push(("apart", text));
-    }
-    for (name, text) in told {
-        out.paragraph(&format!("{name:<9}"), &text);
-    }
-}
-
-fn failover_outages(report: &Report) -> String {
-    let lengths: Vec<u64> = report
-        .failovers
-        .iter()
-        .filter_map(|it| it.outage_ms.map(nanos))
-        .filter(|length| *length > 0)
-        .collect();
-    let ended = outages_in_words(
-        lengths.len() as u64,
-        lengths.iter().sum(),
-        lengths.iter().copied().max().unwrap_or(0),
-    );
-    match report.failovers.last().and_then(|last| last.outage_ms) {
-        Some(_) => ended,
-        None if lengths.is_empty() => "one that never ended".to_owned(),
-        None => format!("{ended}, and one that never ended"),
-    }
-}
-
-fn outages_in_words(count: u64, total_nanos: u64, longest_nanos: u64) -> String {
-    let [total, longest] = [total_nanos, longest_nanos].map(Span::from_nanos);
-    match count {
-        0 => "none".to_owned(),
-        1 => format!("one, {total}"),
-        _ => format!(
-            "{}, {total} in total, the longest {longest}",
-            grouped(count)
-        ),
-    }
 }
 
 /// Which keys replicas do not hold alike: a paragraph each, with a line for each replica.
@@ -432,10 +360,10 @@ pub(super) fn storage(out: &mut Page, report: &Report) {
     });
     let columns = [
         Column::new("bytes written", 14),
-        Column::new("times", 8),
+        Column::new("write amp.", 12),
         Column::new("stored", 14),
         Column::new("read", 14),
-        Column::new("a get", 9),
+        Column::new("per get", 9),
         Column::new("stalls", 8),
     ];
     out.table(&named("", "engine"), &columns, &rows.collect::<Vec<_>>());
@@ -446,6 +374,15 @@ pub(crate) fn plural(count: u64, what: &str) -> String {
     match count {
         1 => format!("1 {what}"),
         n => format!("{} {what}s", grouped(n)),
+    }
+}
+
+/// `a`, `a and b`, `a, b and c`.
+pub(crate) fn list(items: &[String]) -> String {
+    match items {
+        [] => String::new(),
+        [only] => only.clone(),
+        [first @ .., last] => format!("{} and {last}", first.join(", ")),
     }
 }
 
@@ -500,10 +437,7 @@ pub(crate) fn paragraph_within(out: &mut String, columns: usize, first: &str, te
 fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
-        let is_unit = matches!(
-            word.trim_end_matches(['.', ',', ';', ':', ')']),
-            "s" | "ms" | "µs"
-        );
+        let is_unit = is_time_unit(word.trim_end_matches(['.', ',', ';', ':', ')']));
         match words.last_mut() {
             Some(last) if is_unit && last.ends_with(|c: char| c.is_ascii_digit()) => {
                 last.push(' ');
@@ -513,6 +447,10 @@ fn words(text: &str) -> Vec<String> {
         }
     }
     words
+}
+
+fn is_time_unit(word: &str) -> bool {
+    matches!(word, "d" | "h" | "min" | "s" | "ms" | "µs" | "ns")
 }
 
 /// A word longer than a line is cut into lines.
@@ -546,15 +484,16 @@ fn clock(ms: f64) -> String {
 }
 
 /// A length of time: `1.25 s`.
-fn millis(ms: f64) -> String {
+pub(super) fn millis(ms: f64) -> String {
     Span::from_nanos(nanos(ms)).to_string()
 }
 
+/// A length of time with a fixed number of decimals, for columns: `12.300 ms`. Long ones are in minutes, hours and days.
 pub(super) fn micros_in_millis(micros: u64) -> String {
-    format!("{}.{:03} ms", micros / 1_000, micros % 1_000)
+    Instant::from_nanos(micros.saturating_mul(1_000)).to_string()
 }
 
 /// Milliseconds carry nanoseconds up to a few weeks of virtual time exactly enough to be rounded back.
-pub(super) fn nanos(ms: f64) -> u64 {
+pub(crate) fn nanos(ms: f64) -> u64 {
     (ms * 1e6).round() as u64
 }

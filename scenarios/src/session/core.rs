@@ -6,8 +6,8 @@ use std::sync::Arc;
 use seedbed_protocols::inspect::{Inspect, Rest};
 use seedbed_protocols::kv;
 use seedbed_sim::{
-    ChunkedVec, EventId, Fault, FaultError, FaultId, Instant, Kind, NodeId, NodeState, Observer,
-    Outcome, PartitionShape, Record, RecordKind, RequestId, Span, TraceLevel, World,
+    ChunkedVec, Datum, EventId, Fault, FaultError, FaultId, Instant, Kind, NodeId, NodeState,
+    Observer, Outcome, PartitionShape, Record, RecordKind, RequestId, Span, TraceLevel, World,
     lockstep::Heard,
 };
 
@@ -23,6 +23,8 @@ use super::judgement::{final_findings, judge};
 use super::labels::NodeLabels;
 use super::lags::Lags;
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
+use super::milestones::{Milestone, MilestoneLog};
+use super::narration::user_name;
 use super::operations::{Answer, Ask, Invoked};
 use super::plan::Plan;
 use super::probe::probe;
@@ -46,6 +48,10 @@ struct Sink<P: Hosted> {
     suspected: Option<(NodeId, Instant)>,
     /// Whether a node had another switched off, or power came back.
     has_switched: bool,
+    /// The notes that belong in the story.
+    milestones: Vec<(Instant, NodeId, P::Note)>,
+    /// The nodes that stopped themselves.
+    halted: Vec<(Instant, NodeId)>,
     /// Only where the whole trace is kept.
     details: Option<Details<P::Note>>,
     /// Every event, where somebody wants to hear them.
@@ -67,6 +73,9 @@ impl<P: Hosted> Observer<P> for Sink<P> {
     fn on_record(&mut self, event: EventId, record: &Record, kind: Kind) {
         if self.room.touched.last() != Some(&record.node) {
             self.room.touched.push(record.node);
+        }
+        if record.kind == RecordKind::Halt {
+            self.halted.push((record.at, record.node));
         }
         // What comes from outside is known already.
         self.has_switched |= matches!(record.kind, RecordKind::Fault | RecordKind::Lift)
@@ -115,6 +124,9 @@ impl<P: Hosted> Observer<P> for Sink<P> {
         if let Some(replica) = P::suspects(node, note) {
             self.suspected.get_or_insert((replica, at));
         }
+        if P::milestone(note, &|_| String::new()).is_some() {
+            self.milestones.push((at, node, note.clone()));
+        }
         if let Some(details) = &mut self.details {
             details.notes.push((event, note.clone()));
         }
@@ -159,6 +171,7 @@ pub(super) struct Core<P: Hosted> {
     /// When an arbiter could appoint nobody.
     pub(super) vacancies: Vacancies,
     pub(super) apart: ApartLog,
+    pub(super) milestones: MilestoneLog,
     /// What acknowledged writes waited for.
     pub(super) commit_waits: CommitWaits,
     /// What the replicas' engines did, kept when the whole trace is.
@@ -216,6 +229,7 @@ impl<P: Hosted> Core<P> {
             reigns: vec![Reigns::new(plan.replica_count()); plan.groups.len()],
             vacancies: Vacancies::default(),
             apart: ApartLog::default(),
+            milestones: MilestoneLog::default(),
             commit_waits: CommitWaits::new(plan.replica_count()),
             engine_events: EngineEvents::new(plan.replica_count()),
             causal_index: CausalIndex::default(),
@@ -351,6 +365,8 @@ impl<P: Hosted> Core<P> {
             room: std::mem::take(&mut self.room),
             suspected: None,
             has_switched: false,
+            milestones: Vec::new(),
+            halted: Vec::new(),
             details: (plan.trace == TraceLevel::Full).then(details),
             heard: None,
         }
@@ -407,6 +423,9 @@ impl<P: Hosted> Core<P> {
             }
         }
         sink.room.touched.clear();
+        if !sink.milestones.is_empty() || !sink.halted.is_empty() {
+            self.record_milestones(plan, sink);
+        }
         if let Some(details) = sink.details.take() {
             self.keep(plan, details);
         }
@@ -432,6 +451,28 @@ impl<P: Hosted> Core<P> {
             for it in news {
                 self.take_news(it, now);
             }
+        }
+    }
+
+    #[cold]
+    fn record_milestones(&mut self, plan: &Plan, sink: &mut Sink<P>) {
+        for (at, node, note) in sink.milestones.drain(..) {
+            let name = |id: NodeId| match plan.scenario.client(id) {
+                Some(client) => user_name(client),
+                None => self.labels.label(id, at).to_owned(),
+            };
+            self.milestones.record(note.kind(), || {
+                let text = P::milestone(&note, &name).unwrap_or_default();
+                Milestone { at, node, text }
+            });
+        }
+        for (at, node) in sink.halted.drain(..) {
+            let reason = self.world.halt_reason(node).unwrap_or("it cannot continue");
+            self.milestones.record(Kind("halt"), || {
+                let reason = reason.strip_prefix("stopped: ").unwrap_or(reason);
+                let text = format!("stops: {}", event_text::with_names(reason, &plan.names));
+                Milestone { at, node, text }
+            });
         }
     }
 
@@ -570,7 +611,7 @@ impl<P: Hosted> Core<P> {
     }
 
     /// What the replicas hold, read from a fork.
-    fn final_state(&self, plan: &Plan) -> FinalState {
+    pub(super) fn final_state(&self, plan: &Plan) -> FinalState {
         let mut world = match self.lifecycle.ending() {
             Some(Ending::Settled) => self.world.clone(),
             _ => return final_state(plan, &self.lifecycle, |_| None),

@@ -179,9 +179,15 @@ pub(super) fn judge(
     let loads = plan.scenario.loads.iter();
     let typing = loads.filter(|it| it.writes == Writes::Type);
     let typing: Vec<&str> = typing.map(|it| &*it.name).collect();
+    // A write replaces the whole text, so only the words show which updates it has overwritten unseen.
+    let lost_words = measures::lost_words(&lifecycle.history, state, &typing).unwrap_or(0);
+    let loss = measures::loss(&lifecycle.history, state).map(|loss| Loss {
+        lost: loss.lost.max(lost_words).min(loss.acknowledged),
+        ..loss
+    });
     FinalJudgement {
         verdicts,
-        loss: measures::loss(&lifecycle.history, state),
+        loss,
         typing: measures::typing(&lifecycle.history, state, &typing),
         divergence: measures::divergence(state),
     }

@@ -28,6 +28,8 @@ mod lag_points;
 mod lags;
 mod lifecycle;
 mod logs;
+mod milestones;
+mod narration;
 mod operations;
 mod plan;
 mod probe;
@@ -58,7 +60,7 @@ use crate::families::{External, OnNodes, Planted};
 use crate::file::model::Scenario;
 use crate::history::{History, Operation};
 use crate::nemesis::Kind;
-use crate::report::Report;
+use crate::report::{NarratedReport, Report};
 use crate::trace::TraceEvent;
 use crate::view::{
     AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, IncidentView, LogLine,
@@ -211,6 +213,11 @@ pub trait Session: Send {
 
     /// The report: runs to the end on a fork, so that this session stays where it is.
     fn report(&self) -> Report;
+
+    /// The report with the story of the run, as `seedbed run` prints it. Like [`report`](Self::report), it runs to the end on a fork.
+    fn narrated_report(&self) -> NarratedReport {
+        self.report().into()
+    }
 
     /// The report with proofs as the judges found them, neither cut down nor told well: for those who count verdicts over
     /// many runs.

@@ -55,6 +55,12 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
         }
     }
 
+    /// A note as a line of a report's story: the rest of a sentence in the present tense that begins with the node's name, such as
+    /// `removes the tombstone of x`. Returns `None` for routine notes, which the story omits.
+    fn milestone(_: &Self::Note, _name: &dyn Fn(NodeId) -> String) -> Option<String> {
+        None
+    }
+
     /// A note as one line for people; `names` are the nodes'.
     fn tell(note: &Self::Note, names: &[String]) -> String;
 }

@@ -14,6 +14,7 @@ use super::evidence::Evidence;
 use super::incidents::incidents;
 use super::labels::NodeLabels;
 use super::lifecycle::Ending;
+use super::narration::narrated_report;
 use super::plan::Plan;
 use super::protocol::Hosted;
 use super::reports::{Telling, report};
@@ -23,7 +24,7 @@ use super::{Asked, Injection, Session, event_text, events, judgement, views};
 use crate::bounds::{self, RunSeen};
 use crate::history::{History, Operation, OperationId};
 use crate::nemesis::{self, Kind};
-use crate::report::Report;
+use crate::report::{NarratedReport, Report};
 use crate::trace::TraceEvent;
 use crate::view::{
     AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, IncidentView, LogLine,
@@ -352,6 +353,12 @@ impl<P: Hosted> Session for Run<P> {
         let mut end = self.clone();
         end.run_to_end();
         report(&end.plan, &end.core, Telling::Explained)
+    }
+
+    fn narrated_report(&self) -> NarratedReport {
+        let mut end = self.clone();
+        end.run_to_end();
+        narrated_report(&end.plan, &end.core)
     }
 
     fn outcome(&self) -> Report {

@@ -300,7 +300,7 @@ fn report(
     crash::watch(&source.name, seed);
     let mut session = session::open(&source.name, source.scenario.clone(), Seed(seed), keep);
     session.run_to_end();
-    let report = session.report();
+    let report = session.narrated_report();
     if let Some((file, format)) = trace {
         file.write(|out| trace::write(out, *format, session.as_ref()))?;
     }

@@ -2,7 +2,7 @@
 
 use seedbed_scenarios::file::Scenario;
 use seedbed_scenarios::file::edit;
-use seedbed_scenarios::report::{ChangedRun, Report};
+use seedbed_scenarios::report::{ChangedRun, NarratedReport};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
 
@@ -40,7 +40,7 @@ impl Configured {
     /// Prints the report of its run. With settings, it first runs the original scenario for comparison.
     pub(super) fn print(
         &self,
-        report: Report,
+        report: NarratedReport,
         format: Format,
         layout: ReportLayout,
     ) -> anyhow::Result<Exit> {
@@ -53,7 +53,7 @@ impl Configured {
                 Keep::Digest,
             )
             .outcome();
-            let run = ChangedRun::new(&original, report, &self.settings);
+            let run = ChangedRun::narrated(&original, report, &self.settings);
             let text = match format {
                 Format::Text if layout.details => run.to_detailed_text(width),
                 Format::Text => run.to_short_text(width),

@@ -29,6 +29,9 @@
 //! outage: such an operation goes on through many short stretches in which nobody else happened to ask, and counts in the
 //! longest of them alone. Neither is a time an outage in which nobody asks, nor one in which everything is merely slow.
 //!
+//! Reads that succeed hide an outage of writes, and the other way round. So each [`Access`] can also be measured by itself, as if the
+//! history had no other operations.
+//!
 //! What operators call RTO (recovery time objective) is a bound on the longest outage, as clients see it.
 
 use std::collections::BTreeMap;
@@ -36,7 +39,7 @@ use std::collections::BTreeMap;
 use seedbed_sim::{Instant, Span};
 use serde::{Deserialize, Serialize};
 
-use crate::history::History;
+use crate::history::{History, Operation};
 
 /// An operation hung that took so many times as long as half of its kind…
 const HANGS_FROM: u64 = 10;
@@ -53,6 +56,31 @@ pub struct Availability {
     pub unavailable_ns: u64,
     /// How long the longest took, in nanoseconds.
     pub longest_outage_ns: u64,
+}
+
+/// Operations whose availability can be measured separately.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum Access {
+    /// Operations that change nothing.
+    Reads,
+    /// Operations that may change their key, including deletes and increments.
+    Writes,
+}
+
+impl Access {
+    /// Whether the operation is one of these.
+    pub fn includes(self, operation: &Operation) -> bool {
+        operation.is_update() == (self == Self::Writes)
+    }
+
+    /// `read` or `write`.
+    pub const fn noun(self) -> &'static str {
+        match self {
+            Self::Reads => "read",
+            Self::Writes => "write",
+        }
+    }
 }
 
 /// A time in which clients tried and got nothing.
@@ -73,19 +101,30 @@ impl Outage {
 
 /// Measures a history that is closed; what is open counts for nothing. O(n log n).
 pub fn availability(history: &History) -> Availability {
-    let mut measured = Availability::default();
-    for outage in outages(history) {
-        measured.add(outage.length());
-    }
-    measured
+    Availability::of(&outages(history))
+}
+
+/// Like [`availability`], for reads or for writes alone.
+pub fn availability_of(history: &History, access: Access) -> Availability {
+    Availability::of(&outages_of(history, access))
 }
 
 /// All outages of a history that is closed, in order. O(n log n).
 pub fn outages(history: &History) -> Vec<Outage> {
+    outages_among(history, None)
+}
+
+/// Like [`outages`], for reads or for writes alone.
+pub fn outages_of(history: &History, access: Access) -> Vec<Outage> {
+    outages_among(history, Some(access))
+}
+
+fn outages_among(history: &History, access: Option<Access>) -> Vec<Outage> {
     let patience = patience(history);
     let (mut served, mut hung, mut unserved) = (Vec::new(), Vec::new(), Vec::new());
     let mut answers = Vec::new();
-    for operation in history.operations() {
+    let is_included = |it: &&Operation| access.is_none_or(|access| access.includes(it));
+    for operation in history.operations().filter(is_included) {
         let Some(to) = operation.completed.as_ref().map(|it| it.at) else {
             continue;
         };
@@ -253,6 +292,14 @@ fn between(silences: &[Stretch], busy: &[Stretch]) -> Vec<Stretch> {
 }
 
 impl Availability {
+    fn of(outages: &[Outage]) -> Self {
+        let mut measured = Self::default();
+        for outage in outages {
+            measured.add(outage.length());
+        }
+        measured
+    }
+
     /// An outage of no time at all (one refusal, and success at once) is none.
     fn add(&mut self, length: Span) {
         let nanos = length.as_nanos();
@@ -377,6 +424,23 @@ mod tests {
             found.outages, 1,
             "then they are answered one after the other"
         );
+    }
+
+    #[test]
+    fn reads_that_succeed_do_not_hide_an_outage_of_writes() {
+        let mut sketch = Sketch::new();
+        for round in 0..10 {
+            let refused = sketch.begin(0, write(&format!("v{round}")));
+            sketch.fail(refused);
+            sketch.reads(1, None);
+        }
+        let (all, writes) = (
+            availability(&sketch.history),
+            availability_of(&sketch.history, Access::Writes),
+        );
+        assert_eq!((all.outages, writes.outages), (10, 1));
+        assert!(writes.longest_outage_ns > 30 * all.longest_outage_ns);
+        assert_eq!(availability_of(&sketch.history, Access::Reads).outages, 0);
     }
 
     #[test]

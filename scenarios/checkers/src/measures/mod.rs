@@ -24,13 +24,15 @@ mod stale_reads;
 mod staleness;
 mod typing;
 
-pub use availability::{Availability, Outage, availability, outages};
+pub use availability::{
+    Access, Availability, Outage, availability, availability_of, outages, outages_of,
+};
 pub use divergence::{Divergence, divergence};
 pub use loss::{Loss, loss};
 pub use stale_reads::StaleReads;
 pub(crate) use staleness::instant_of;
 pub use staleness::{Behind, Staleness, StalenessSpread, each_read, staleness};
-pub use typing::{Typing, typing};
+pub use typing::{Typing, lost_words, typing};
 
 /// A number as people read it: `1,234,567`.
 pub fn grouped(number: u64) -> String {

@@ -4,6 +4,7 @@
 //! once and whole in the end. Somebody who types one word after another means them to stand so: such a pair is *together* if nothing has
 //! come between its words. Merging is judged by both. To keep every word is easy for who puts them anywhere.
 
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::checkers::FinalState;
@@ -22,37 +23,111 @@ pub struct Typing {
     pub together: u64,
 }
 
-/// Measures the texts of loads that type, which have these names; `None` where there is none, or replicas did not settle or differ.
+/// Measures the texts of loads that type, which have these names. Returns `None` if there is no such load, if the replicas did not
+/// settle, or if those of a text differ.
 pub fn typing(history: &History, state: &FinalState, loads: &[&str]) -> Option<Typing> {
-    if loads.is_empty() || state.unsettled.is_some() {
-        return None;
-    }
-    let texts = state.is_alike().then(|| state.replicas.first())??;
     let mut typing = Typing::default();
-    // Who has typed each word, and the word before it.
-    let mut known: BTreeMap<&str, u32> = BTreeMap::new();
-    let mut counted = BTreeSet::new();
-    for (operation, text) in history.operations().filter_map(|it| typed(it, loads)) {
-        let found = texts.contents.get(&operation.key).and_then(Value::as_text);
-        let found: Vec<&str> = found.unwrap_or_default().split_whitespace().collect();
-        let words: Vec<&str> = text.split_whitespace().collect();
-        for (place, word) in words.iter().enumerate() {
-            let author = *known.entry(word).or_insert(operation.session.0);
-            if author != operation.session.0 || !operation.is_ok() || !counted.insert(*word) {
-                continue;
-            }
-            let places = || (0..found.len()).filter(|it| found[*it] == *word);
-            typing.words += 1;
-            typing.kept += u64::from(places().count() == 1);
-            let before = place.checked_sub(1).map(|it| words[it]);
-            if let Some(before) = before.filter(|it| known.get(it) == Some(&author)) {
-                let follows = |it: usize| it > 0 && found[it - 1] == before;
-                typing.pairs += 1;
-                typing.together += u64::from(places().any(follows));
-            }
-        }
+    for word in typed_words(history, state, loads)? {
+        typing.words += 1;
+        typing.kept += u64::from(word.copies == 1);
+        typing.pairs += u64::from(word.follows_previous.is_some());
+        typing.together += u64::from(word.follows_previous == Some(true));
     }
     Some(typing)
+}
+
+/// How many acknowledged words are missing in the end; `None` whenever [`typing`] is. Each was an update that a client overwrote
+/// without having seen it. Texts that anything other than these loads updates are not counted, since their words may be gone on purpose.
+pub fn lost_words(history: &History, state: &FinalState, loads: &[&str]) -> Option<u64> {
+    let words = typed_words(history, state, loads)?;
+    let updated_otherwise: BTreeSet<&str> = history
+        .operations()
+        .filter(|it| it.is_update() && typed(it, loads).is_none())
+        .map(|it| &*it.key)
+        .collect();
+    let is_lost = |word: &&TypedWord<'_>| word.copies == 0 && !updated_otherwise.contains(word.key);
+    Some(words.iter().filter(is_lost).count() as u64)
+}
+
+/// What became of an acknowledged word.
+struct TypedWord<'a> {
+    key: &'a str,
+    /// How often the final text has it.
+    copies: u64,
+    /// Whether it still follows the word before it; `None` unless the same client typed that one.
+    follows_previous: Option<bool>,
+}
+
+/// The words of a key in the end. Of siblings, the one with the most copies of a word counts.
+#[derive(Default)]
+struct FinalText<'a> {
+    copies: BTreeMap<&'a str, u64>,
+    neighbours: BTreeSet<(&'a str, &'a str)>,
+}
+
+impl<'a> FinalText<'a> {
+    /// Returns `None` if the replicas of the key differ.
+    fn of(state: &'a FinalState, key: &'a str) -> Option<Self> {
+        let mut held = state.replicas_of(key).map(|replica| replica.get(key));
+        let value = held.next()?;
+        if held.any(|other| other != value) {
+            return None;
+        }
+        let siblings = value.map_or(&[][..], |it| {
+            it.as_list().unwrap_or(std::slice::from_ref(it))
+        });
+        let mut this = Self::default();
+        for text in siblings.iter().filter_map(Value::as_text) {
+            let mut copies: BTreeMap<&str, u64> = BTreeMap::new();
+            for word in text.split_whitespace() {
+                *copies.entry(word).or_default() += 1;
+            }
+            for (word, count) in copies {
+                let most = this.copies.entry(word).or_default();
+                *most = count.max(*most);
+            }
+            let words = text.split_whitespace();
+            this.neighbours.extend(words.clone().zip(words.skip(1)));
+        }
+        Some(this)
+    }
+}
+
+fn typed_words<'a>(
+    history: &'a History,
+    state: &'a FinalState,
+    loads: &[&str],
+) -> Option<Vec<TypedWord<'a>>> {
+    if loads.is_empty() || state.unsettled.is_some() || state.replicas.is_empty() {
+        return None;
+    }
+    let mut finals: BTreeMap<&str, FinalText<'_>> = BTreeMap::new();
+    // The session that typed each word, and whether the word has been counted.
+    let mut authors: BTreeMap<&str, (u32, bool)> = BTreeMap::new();
+    let mut words = Vec::new();
+    for (operation, text) in history.operations().filter_map(|it| typed(it, loads)) {
+        let (key, session) = (&*operation.key, operation.session.0);
+        let found = match finals.entry(key) {
+            Entry::Occupied(entry) => entry.into_mut(),
+            Entry::Vacant(entry) => entry.insert(FinalText::of(state, key)?),
+        };
+        let mut own_previous = None;
+        for word in text.split_whitespace() {
+            let (author, is_counted) = authors.entry(word).or_insert((session, false));
+            let is_own = *author == session;
+            if is_own && operation.is_ok() && !*is_counted {
+                *is_counted = true;
+                words.push(TypedWord {
+                    key,
+                    copies: found.copies.get(word).copied().unwrap_or(0),
+                    follows_previous: own_previous
+                        .map(|previous| found.neighbours.contains(&(previous, word))),
+                });
+            }
+            own_previous = is_own.then_some(word);
+        }
+    }
+    Some(words)
 }
 
 /// The text that an operation of these loads writes.

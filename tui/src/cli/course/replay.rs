@@ -61,7 +61,7 @@ pub(super) fn command(
 pub(super) fn report(folder: &Folder, run: &Run, layout: ReportLayout) -> anyhow::Result<Exit> {
     let report = simulation(folder, run)?
         .open(run.seed.seed, Keep::Digest)
-        .report();
+        .narrated_report();
     let width = layout.width.unwrap_or_else(output::width);
     let text = if layout.details {
         report.to_detailed_text(width)

@@ -1,0 +1,141 @@
+//! A report together with the story of its run.
+
+use std::ops::Deref;
+
+use serde::Serialize;
+
+use super::{Report, StoryLine, WIDTH_DEFAULT, short, summary, text};
+use crate::history::History;
+use crate::measures::{Access, Availability, availability_of};
+
+/// A [`Report`] with an account of what happened. This is what `seedbed run` prints; a session
+/// [makes one](crate::session::Session::narrated_report).
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct NarratedReport {
+    /// The verdicts and the measures.
+    pub report: Report,
+    /// Sentences about the generated load; empty if the run had none.
+    pub summary: Vec<String>,
+    /// Scripted operations, faults, failovers and other milestones, in order of time.
+    pub story: Vec<StoryLine>,
+    /// The outages of reads alone; `None` if the run had no read.
+    pub read_availability: Option<Availability>,
+    /// The outages of updates alone; `None` if the run had no update.
+    pub write_availability: Option<Availability>,
+    /// Paragraphs that explain why the anomaly occurred; empty unless the caller has looked for the cause.
+    pub cause: Vec<String>,
+}
+
+/// The keys that the JSON has in addition to those of [`Report`].
+#[derive(Serialize)]
+struct Additions<'a> {
+    summary: &'a [String],
+    story: &'a [StoryLine],
+    #[serde(skip_serializing_if = "<[_]>::is_empty")]
+    cause: &'a [String],
+}
+
+/// The keys that `availability` has in addition to those of [`Availability`].
+#[derive(Serialize)]
+struct AvailabilityAdditions {
+    reads: Availability,
+    writes: Availability,
+}
+
+impl NarratedReport {
+    /// `is_generated` says whether a load drives the session with that number.
+    pub(crate) fn new(
+        report: Report,
+        history: &History,
+        story: Vec<StoryLine>,
+        is_generated: &dyn Fn(usize) -> bool,
+    ) -> Self {
+        let availability = |access: Access| {
+            let was_tried = history.operations().any(|it| access.includes(it));
+            was_tried.then(|| availability_of(history, access))
+        };
+        Self {
+            summary: summary::sentences(&report, history, is_generated),
+            story,
+            read_availability: availability(Access::Reads),
+            write_availability: availability(Access::Writes),
+            ..Self::from(report)
+        }
+    }
+
+    /// Like [`Report::to_json`], with `summary`, `story`, any `cause`, and `reads` and `writes` in `availability`.
+    pub fn to_json(&self) -> String {
+        self.extend_json(&self.report.to_json())
+    }
+
+    /// Like [`Report::to_text`], with the story.
+    pub fn to_text(&self) -> String {
+        self.to_detailed_text(WIDTH_DEFAULT)
+    }
+
+    /// Like [`Report::to_short_text`], opening with the story. A long story is condensed.
+    pub fn to_short_text(&self, width: usize) -> String {
+        short::render(self, width, None).into_text()
+    }
+
+    /// Like [`Report::to_detailed_text`], with the story.
+    pub fn to_detailed_text(&self, width: usize) -> String {
+        text::render(self, width, None).into_text()
+    }
+
+    /// Like [`Report::part_text`].
+    pub fn part_text(&self, title: &str, width: usize) -> Option<String> {
+        text::render(self, width, None)
+            .part(title)
+            .or_else(|| short::render(self, width, None).part(title))
+    }
+
+    /// Adds this type's keys to a JSON object that has those of the report. It edits the text, because `serde_json::Value` would
+    /// reorder the keys. Quotes inside strings are escaped, so no string can be mistaken for the `availability` member.
+    pub(super) fn extend_json(&self, object: &str) -> String {
+        let member = format!("\"availability\":{}", json(&self.report.availability));
+        let by_access = AvailabilityAdditions {
+            reads: self.read_availability.unwrap_or_default(),
+            writes: self.write_availability.unwrap_or_default(),
+        };
+        let additions = Additions {
+            summary: &self.summary,
+            story: &self.story,
+            cause: &self.cause,
+        };
+        let object = object.replacen(&member, &join_objects(&member, &json(&by_access)), 1);
+        join_objects(&object, &json(&additions))
+    }
+}
+
+/// A report without a story.
+impl From<Report> for NarratedReport {
+    fn from(report: Report) -> Self {
+        Self {
+            report,
+            summary: Vec::new(),
+            story: Vec::new(),
+            read_availability: None,
+            write_availability: None,
+            cause: Vec::new(),
+        }
+    }
+}
+
+impl Deref for NarratedReport {
+    type Target = Report;
+
+    fn deref(&self) -> &Report {
+        &self.report
+    }
+}
+
+fn json(value: &impl Serialize) -> String {
+    serde_json::to_string(value).expect("a report holds only numbers, strings and lists")
+}
+
+/// `{a}` and `{b}` become `{a,b}`. Neither may be empty.
+fn join_objects(first: &str, second: &str) -> String {
+    format!("{},{}", &first[..first.len() - 1], &second[1..])
+}

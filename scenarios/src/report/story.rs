@@ -1,0 +1,172 @@
+//! The story of a run: its lines, which of them fit into a report, and their layout.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use seedbed_sim::Instant;
+use serde::Serialize;
+
+use super::page::Page;
+use super::text::{list, nanos, plural, width};
+use super::{NarratedReport, VerdictReport};
+use crate::history::Operation;
+
+/// One thing that happened in a run.
+#[derive(Clone, Debug, PartialEq, Serialize)]
+#[non_exhaustive]
+pub struct StoryLine {
+    /// When it happened or began, in virtual milliseconds.
+    pub at_ms: f64,
+    /// A sentence without a full stop.
+    pub text: String,
+    #[serde(skip)]
+    source: Source,
+    /// Lines with the same topic are repetitions, which a condensed story drops first.
+    #[serde(skip)]
+    topic: String,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Source {
+    Operation { invoked_event: u64 },
+    Fault,
+    Event,
+}
+
+impl StoryLine {
+    pub(crate) fn operation(operation: &Operation, topic: String, text: String) -> Self {
+        Self {
+            at_ms: operation.invoked_at.as_millis_f64(),
+            text,
+            source: Source::Operation {
+                invoked_event: operation.invoked_by.0,
+            },
+            topic,
+        }
+    }
+
+    pub(crate) fn fault(at: Instant, topic: &str, text: String) -> Self {
+        Self {
+            source: Source::Fault,
+            ..Self::event(at, topic, text)
+        }
+    }
+
+    pub(crate) fn event(at: Instant, topic: &str, text: String) -> Self {
+        Self {
+            at_ms: at.as_millis_f64(),
+            text,
+            source: Source::Event,
+            topic: topic.to_owned(),
+        }
+    }
+
+    pub(crate) fn at(&self) -> Instant {
+        Instant::from_nanos(nanos(self.at_ms))
+    }
+}
+
+/// How much of a story a report shows.
+#[derive(Clone, Copy)]
+pub(super) struct Limits {
+    /// A story with more lines is condensed to this many, plus the operations that prove a violation.
+    pub(super) lines: usize,
+    /// A condensed story has at most this many lines on one topic.
+    pub(super) repetitions: usize,
+}
+
+/// The lines of a story that a report shows.
+pub(super) struct Excerpt<'a> {
+    story: &'a [StoryLine],
+    is_shown: Vec<bool>,
+}
+
+impl<'a> Excerpt<'a> {
+    pub(super) fn new(report: &'a NarratedReport, limits: Limits) -> Self {
+        let story = report.story.as_slice();
+        let mut is_shown = vec![story.len() <= limits.lines; story.len()];
+        let mut seen: BTreeMap<&str, usize> = BTreeMap::new();
+        let mut ranked: Vec<(usize, usize)> = Vec::new();
+        for (index, line) in story.iter().enumerate() {
+            let earlier = seen.entry(&line.topic).or_default();
+            if index + 1 == story.len() {
+                ranked.push((0, index));
+            } else if *earlier < limits.repetitions {
+                ranked.push((*earlier, index));
+            }
+            *earlier += 1;
+        }
+        ranked.sort_unstable();
+        for &(_, index) in ranked.iter().take(limits.lines) {
+            is_shown[index] = true;
+        }
+        let witnesses = report.verdicts.iter().flat_map(|verdict| &verdict.witness);
+        let evidence: BTreeSet<u64> = witnesses.map(|it| it.invoked_event).collect();
+        for (index, line) in story.iter().enumerate() {
+            is_shown[index] |= matches!(
+                line.source,
+                Source::Operation { invoked_event } if evidence.contains(&invoked_event)
+            );
+        }
+        // A remark about one omitted line would be as long as the line.
+        for index in 1..story.len().saturating_sub(1) {
+            is_shown[index] |= is_shown[index - 1] && is_shown[index + 1];
+        }
+        Self { story, is_shown }
+    }
+
+    pub(super) fn render(&self, out: &mut Page) {
+        let times = self.shown().map(|line| width(&line.at().to_string()));
+        let column = times.max().unwrap_or(0);
+        let mut start = 0;
+        for flags in self.is_shown.chunk_by(|one, next| one == next) {
+            let lines = &self.story[start..start + flags.len()];
+            start += flags.len();
+            if flags[0] {
+                for line in lines {
+                    out.paragraph(&format!("  {:>column$}  ", line.at()), &line.text);
+                }
+            } else {
+                out.paragraph(&format!("  {:>column$}  ", "…"), &omission(lines));
+            }
+        }
+    }
+
+    /// The times of those lines in a violation's own story that this excerpt already shows. It is empty unless the excerpt
+    /// has every operation of the proof, so that a proof is never split between two places.
+    pub(super) fn repeated_times(&self, verdict: &VerdictReport) -> Vec<String> {
+        let operations: Option<Vec<&StoryLine>> = verdict
+            .witness
+            .iter()
+            .map(|operation| {
+                let invoked_event = operation.invoked_event;
+                self.shown()
+                    .find(|line| line.source == Source::Operation { invoked_event })
+            })
+            .collect();
+        let faults = self.shown().filter(|line| line.source == Source::Fault);
+        operations.map_or_else(Vec::new, |operations| {
+            let lines = operations.into_iter().chain(faults);
+            lines.map(|line| line.at().to_string()).collect()
+        })
+    }
+
+    fn shown(&self) -> impl Iterator<Item = &'a StoryLine> {
+        let lines = self.story.iter().zip(&self.is_shown);
+        lines.filter_map(|(line, is_shown)| is_shown.then_some(line))
+    }
+}
+
+/// `12 more operations and 2 more faults`.
+fn omission(lines: &[StoryLine]) -> String {
+    let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
+    for line in lines {
+        let what = match line.source {
+            Source::Operation { .. } => "more operation",
+            Source::Fault => "more fault",
+            Source::Event => "other event",
+        };
+        *counts.entry(what).or_default() += 1;
+    }
+    let counts = counts.into_iter().map(|(what, count)| plural(count, what));
+    list(&counts.collect::<Vec<_>>())
+}

@@ -1,0 +1,109 @@
+//! A few sentences about a run with generated load: what the clients did, and what went wrong for them.
+
+use std::collections::BTreeMap;
+
+use seedbed_sim::Span;
+
+use super::Report;
+use super::text::{list, plural};
+use crate::history::{Function, History, Operation};
+use crate::measures::{Access, Outage, grouped, outages, outages_of};
+
+/// A shorter outage is left to the table of measures.
+pub(super) const NOTABLE_OUTAGE: Span = Span::from_millis(100);
+
+pub(super) fn sentences(
+    report: &Report,
+    history: &History,
+    is_generated: &dyn Fn(usize) -> bool,
+) -> Vec<String> {
+    let generated: Vec<&Operation> = history
+        .operations()
+        .filter(|it| is_generated(it.session.0 as usize))
+        .collect();
+    if generated.is_empty() {
+        return Vec::new();
+    }
+    let mut sentences = vec![load(&generated)];
+    sentences.extend(loss(report));
+    sentences.extend(longest_outage(history));
+    sentences.extend(staleness(report));
+    sentences.extend(latency(&generated));
+    sentences
+}
+
+fn load(operations: &[&Operation]) -> String {
+    let mut counts: BTreeMap<&str, u64> = BTreeMap::new();
+    for operation in operations {
+        let noun = match &operation.function {
+            Function::Add(_) => "increment",
+            Function::Insert(_) => "insertion",
+            Function::Remove(_) => "removal",
+            Function::Execute(_) => "transaction",
+            other => other.name(),
+        };
+        *counts.entry(noun).or_default() += 1;
+    }
+    let counts: Vec<String> = counts
+        .into_iter()
+        .map(|(noun, count)| plural(count, noun))
+        .collect();
+    let outcome = match operations.iter().filter(|it| !it.is_ok()).count() {
+        0 => "all succeeded".to_owned(),
+        count if count == operations.len() => "none succeeded".to_owned(),
+        count => format!("{} failed or got no answer", grouped(count as u64)),
+    };
+    format!("The generated load made {}; {outcome}.", list(&counts))
+}
+
+fn loss(report: &Report) -> Option<String> {
+    let loss = report.loss.filter(|it| it.lost > 0)?;
+    Some(format!(
+        "{} of {} {} lost.",
+        grouped(loss.lost),
+        plural(loss.acknowledged, "acknowledged update"),
+        if loss.lost == 1 { "was" } else { "were" }
+    ))
+}
+
+/// The longest outage: that of all operations, unless writes or reads alone were unavailable for much longer.
+fn longest_outage(history: &History) -> Option<String> {
+    let longest = |outages: Vec<Outage>| outages.into_iter().max_by_key(Outage::length);
+    let total = longest(outages(history));
+    let much_longer = total.map_or(Span::ZERO, |it| it.length()) + NOTABLE_OUTAGE;
+    let (noun, outage) = [Access::Reads, Access::Writes]
+        .into_iter()
+        .filter_map(|access| Some((access.noun(), longest(outages_of(history, access))?)))
+        .filter(|(_, outage)| outage.length() >= much_longer)
+        .chain(total.map(|outage| ("operation", outage)))
+        .max_by_key(|(_, outage)| outage.length())?;
+    (outage.length() >= NOTABLE_OUTAGE).then(|| {
+        format!(
+            "No {noun} succeeded for {}, from {} to {}.",
+            outage.length(),
+            outage.from,
+            outage.to
+        )
+    })
+}
+
+fn staleness(report: &Report) -> Option<String> {
+    let staleness = report.staleness.filter(|it| it.stale > 0)?;
+    Some(format!(
+        "{} {} stale, by up to {}.",
+        plural(staleness.stale, "read"),
+        if staleness.stale == 1 { "was" } else { "were" },
+        Span::from_micros(staleness.time_us.max)
+    ))
+}
+
+fn latency(operations: &[&Operation]) -> Option<String> {
+    let acknowledged = operations.iter().filter(|it| it.is_ok());
+    let mut latencies: Vec<Span> = acknowledged.filter_map(|it| it.latency()).collect();
+    latencies.sort_unstable();
+    let slowest = latencies.last()?;
+    let median = latencies[(latencies.len() - 1) / 2];
+    Some(format!(
+        "The median latency was {median}, and the highest {slowest}."
+    ))
+}

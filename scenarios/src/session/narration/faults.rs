@@ -1,0 +1,137 @@
+//! Faults as sentences of a story.
+
+use std::collections::BTreeSet;
+
+use seedbed_sim::{Direction, DiskFault, DiskFaultKind, Fault, LinkTarget, NodeId, Span};
+
+use crate::file::write::kind_in_files;
+use crate::report::StoryLine;
+use crate::report::text::{list, plural};
+use crate::session::faults::FaultEntry;
+
+/// A longer list of nodes is cut.
+const NAMES_MAX: usize = 6;
+
+/// A line for each fault that began. Faults of one kind that begin and end together share a line where they can.
+pub(super) fn lines(entries: &[FaultEntry], names: &[String]) -> Vec<StoryLine> {
+    let begun: Vec<&FaultEntry> = entries.iter().filter(|it| it.id.is_some()).collect();
+    let groups = begun.chunk_by(|one, next| {
+        (one.from, one.to, one.active, one.by) == (next.from, next.to, next.active, next.by)
+            && kind_in_files(&one.fault) == kind_in_files(&next.fault)
+    });
+    let mut lines = Vec::new();
+    for group in groups {
+        let first = group[0];
+        let until = match first.to.filter(|_| !first.active) {
+            Some(to) => format!("until {to}"),
+            None => "until the end".to_owned(),
+        };
+        let texts = match shared_sentence(group, names) {
+            Some(text) => vec![text],
+            None => group.iter().map(|it| sentence(it, names)).collect(),
+        };
+        lines.extend(texts.into_iter().map(|text| {
+            StoryLine::fault(
+                first.from,
+                kind_in_files(&first.fault),
+                format!("{text} {until}"),
+            )
+        }));
+    }
+    lines
+}
+
+/// One sentence for several crashes, several replaced disks, or all links between two sets of nodes.
+fn shared_sentence(group: &[&FaultEntry], names: &[String]) -> Option<String> {
+    if group.len() < 2 || group[0].by.is_some() {
+        return None;
+    }
+    let nodes = || {
+        let nodes: Vec<NodeId> = group.iter().flat_map(|it| it.fault.nodes()).collect();
+        name_list(&nodes, names)
+    };
+    match &group[0].fault {
+        Fault::Crash { .. } => Some(format!("{} crash, and are down", nodes())),
+        Fault::Replace { .. } => Some(format!("{} lose their disks, and are down", nodes())),
+        Fault::Cut { .. } => {
+            let links: BTreeSet<(NodeId, NodeId)> = group
+                .iter()
+                .map(|it| {
+                    let link = it.fault.link()?;
+                    (link.direction == Direction::Both).then_some((link.from, link.to))
+                })
+                .collect::<Option<_>>()?;
+            let (from, to): (BTreeSet<NodeId>, BTreeSet<NodeId>) = links.iter().copied().unzip();
+            let verb = if from.len() == 1 { "is" } else { "are" };
+            (links.len() == from.len() * to.len()).then(|| {
+                let [from, to] = [from, to].map(|side| name_list(&Vec::from_iter(side), names));
+                format!("{from} {verb} cut off from {to}")
+            })
+        }
+        _ => None,
+    }
+}
+
+/// A sentence that can continue with `until …`.
+fn sentence(entry: &FaultEntry, names: &[String]) -> String {
+    let name = |node: &NodeId| &names[node.index()];
+    let messages = |link: &LinkTarget| {
+        let (from, to) = (name(&link.from), name(&link.to));
+        match link.direction {
+            Direction::Both => format!("messages between {from} and {to}"),
+            Direction::OneWay => format!("messages from {from} to {to}"),
+        }
+    };
+    match &entry.fault {
+        Fault::Crash { node } => match &entry.by {
+            Some(by) => format!("{} powers off {}, which is down", name(by), name(node)),
+            None => format!("{} crashes, and is down", name(node)),
+        },
+        Fault::Replace { node } => format!("{} loses its disk, and is down", name(node)),
+        Fault::Pause { node } => format!("{} is paused", name(node)),
+        Fault::Cut { link, .. } => format!("{} do not get through", messages(link)),
+        Fault::Partition { sides, .. } => {
+            let sides: Vec<String> = sides.iter().map(|side| name_list(side, names)).collect();
+            format!("a partition separates {}", sides.join(" from "))
+        }
+        Fault::Delay { link, extra } => format!("{} take {extra} longer", messages(link)),
+        Fault::Jitter { link, extra } => {
+            format!("{} get a random delay ({extra})", messages(link))
+        }
+        Fault::ClockOffset { node, nanos } => format!(
+            "the clock of {} is {} {}",
+            name(node),
+            Span::from_nanos(nanos.unsigned_abs()),
+            if *nanos < 0 { "behind" } else { "ahead" }
+        ),
+        Fault::ClockDrift { node, ppm } => format!(
+            "the clock of {} runs {}% {}",
+            name(node),
+            f64::from(ppm.unsigned_abs()) / 10_000.0,
+            if *ppm < 0 { "slow" } else { "fast" }
+        ),
+        Fault::Slow { .. } | Fault::Leave { .. } | Fault::ClockFreeze { .. } => entry.what(names),
+        Fault::Disk(DiskFault { node, kind, .. }) => match kind {
+            DiskFaultKind::LyingSyncs(_) => format!("the disk of {} lies about syncs", name(node)),
+            DiskFaultKind::SyncErrors(_) => format!("syncs can fail on {}", name(node)),
+            _ => format!("fault: {},", entry.what(names)),
+        },
+        _ => format!("fault: {},", entry.what(names)),
+    }
+}
+
+fn name_list(nodes: &[NodeId], names: &[String]) -> String {
+    let shown = if nodes.len() > NAMES_MAX {
+        NAMES_MAX - 2
+    } else {
+        nodes.len()
+    };
+    let mut items: Vec<String> = nodes[..shown]
+        .iter()
+        .map(|node| names[node.index()].clone())
+        .collect();
+    if shown < nodes.len() {
+        items.push(plural((nodes.len() - shown) as u64, "other"));
+    }
+    list(&items)
+}

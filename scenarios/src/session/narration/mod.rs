@@ -1,0 +1,125 @@
+//! From a finished run to its story: scripted operations, faults, changes, failovers and milestones, in order of time.
+//!
+//! Generated operations are too many to list, so the report summarises them instead. The story is complete; the report decides
+//! which lines it has room for.
+
+mod faults;
+mod operations;
+
+use seedbed_sim::{Instant, Span};
+
+use super::changes::{describe_assignments, describe_interception};
+use super::core::Core;
+use super::milestones::{Milestone, MilestoneSeries};
+use super::plan::Plan;
+use super::protocol::Hosted;
+use super::reports::{Telling, report};
+use crate::file::model::{ChangeAction, Client};
+use crate::history::without_padding;
+use crate::measures::grouped;
+use crate::report::text::{list, nanos};
+use crate::report::{FailoverReport, NarratedReport, StoryLine};
+
+/// Milestones that are closer together than this can share a line.
+const SAME_MOMENT: Span = Span::from_millis(20);
+
+/// The report of a finished run, with its story.
+pub(super) fn narrated_report<P: Hosted>(plan: &Plan, core: &Core<P>) -> NarratedReport {
+    let report = report(plan, core, Telling::Explained);
+    let history = &core.lifecycle.history;
+    // Lines with equal times keep this order, in which causes precede their effects.
+    let mut story = faults::lines(&core.lifecycle.faults, &plan.names);
+    story.extend(changes(plan, core.world.now()));
+    story.extend(operations::lines(&plan.scenario, history, &core.labels));
+    story.extend(report.failovers.iter().map(failover));
+    for series in &core.milestones.series {
+        story.extend(milestones(plan, core, series));
+    }
+    if plan.scenario.loads.is_empty() {
+        story.extend(operations::ending(
+            &report,
+            history,
+            &core.final_state(plan),
+        ));
+    }
+    story.sort_by_key(StoryLine::at);
+    let is_generated = |session: usize| plan.scenario.clients[session].load.is_some();
+    NarratedReport::new(report, history, story, &is_generated)
+}
+
+/// What a story calls the user of a client.
+pub(super) fn user_name(client: &Client) -> String {
+    if client.user.starts_with(|c: char| c.is_ascii_digit()) {
+        format!("user {}", client.user)
+    } else {
+        client.user.clone()
+    }
+}
+
+fn changes(plan: &Plan, end: Instant) -> impl Iterator<Item = StoryLine> {
+    let scenario = &plan.scenario;
+    scenario.changes.iter().filter_map(move |change| {
+        let text = match &change.action {
+            ChangeAction::Set { assignments, .. } => describe_assignments(assignments),
+            ChangeAction::Message(selector, action) => {
+                describe_interception(scenario, selector, *action)
+            }
+            // The fault's own line says when it ended.
+            ChangeAction::Lift(_) => return None,
+        };
+        let at = Instant::ZERO + change.at;
+        (at <= end).then(|| StoryLine::event(at, "change", format!("change: {text}")))
+    })
+}
+
+fn failover(failover: &FailoverReport) -> StoryLine {
+    let FailoverReport {
+        leader,
+        before,
+        epoch,
+        ..
+    } = failover;
+    let takeover = if leader == before {
+        format!("{leader} leads again, in epoch {epoch}")
+    } else {
+        format!("{leader} takes over from {before}, in epoch {epoch}")
+    };
+    let text = match Span::from_nanos(nanos(failover.two_led_ms)) {
+        Span::ZERO => takeover,
+        overlap => {
+            format!("{takeover}; for {overlap}, two replicas believe that they lead (split brain)")
+        }
+    };
+    let at = Instant::from_nanos(nanos(failover.elected_ms));
+    StoryLine::event(at, "failover", text)
+}
+
+/// A line for each milestone. Nodes that do the same one after the other share a line, and a long series gets only one.
+fn milestones<P: Hosted>(plan: &Plan, core: &Core<P>, series: &MilestoneSeries) -> Vec<StoryLine> {
+    let subject = |it: &Milestone| match plan.scenario.client(it.node) {
+        Some(client) if client.user != client.name => format!("{}'s client", user_name(client)),
+        _ => core.labels.label(it.node, it.at).to_owned(),
+    };
+    let line = |it: &Milestone, remark: String| {
+        let text = format!("{} {}{remark}", subject(it), without_padding(&it.text));
+        StoryLine::event(it.at, series.kind.0, text)
+    };
+    if series.count > series.first.len() as u64 {
+        let remark = format!(" (the first of {} such events)", grouped(series.count));
+        return vec![line(&series.first[0], remark)];
+    }
+    let groups = series.first.chunk_by(|one, next| {
+        one.text == next.text && one.node != next.node && next.at.since(one.at) < SAME_MOMENT
+    });
+    groups
+        .map(|group| {
+            let others: Vec<String> = group[1..].iter().map(subject).collect();
+            let remark = match others.len() {
+                0 => String::new(),
+                1 => format!("; so does {}", others[0]),
+                _ => format!("; so do {}", list(&others)),
+            };
+            line(&group[0], remark)
+        })
+        .collect()
+}

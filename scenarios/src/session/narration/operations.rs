@@ -1,0 +1,230 @@
+//! Scripted operations, and the values that they leave behind, as sentences of a story.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Write as _;
+
+use seedbed_sim::{Instant, Span};
+
+use super::user_name;
+use crate::checkers::{FinalState, Setting};
+use crate::file::model::Scenario;
+use crate::history::{Completion, Function, History, Operation, OperationId, Value};
+use crate::measures::each_read;
+use crate::report::text::{list, nanos, plural, shorten};
+use crate::report::{Report, StoryLine};
+use crate::session::NodeLabels;
+
+const VALUE_CHARS_MAX: usize = 64;
+
+/// More siblings or elements than this are only counted.
+const ELEMENTS_MAX: usize = 5;
+
+/// The story gives the final values only if the script has at most this many keys.
+const FINAL_KEYS_MAX: usize = 3;
+
+/// The story says when an operation ended if it took at least this long.
+const SLOW: Span = Span::from_millis(50);
+
+/// A line for each scripted operation.
+pub(super) fn lines(scenario: &Scenario, history: &History, labels: &NodeLabels) -> Vec<StoryLine> {
+    if scenario.steps.is_empty() {
+        return Vec::new();
+    }
+    let mut stale_reads = BTreeSet::new();
+    each_read(history, &Setting::default(), |behind| {
+        if behind.versions > 0 {
+            stale_reads.insert(behind.read);
+        }
+    });
+    let narrator = Narrator {
+        scenario,
+        labels,
+        names_replicas: names_replicas(scenario),
+        stale_reads,
+        collections: collections(history),
+    };
+    history
+        .operations()
+        .filter(|it| scenario.clients[it.session.0 as usize].load.is_none())
+        .map(|it| narrator.line(it))
+        .collect()
+}
+
+/// What the replicas hold in the end, unless the last reads or a violation already show it, or the replicas differ.
+pub(super) fn ending(report: &Report, history: &History, state: &FinalState) -> Option<StoryLine> {
+    let has_final_violation = report
+        .verdicts
+        .iter()
+        .any(|verdict| verdict.at_ms == Some(report.virtual_ms));
+    if has_final_violation
+        || history.key_count() > FINAL_KEYS_MAX
+        || history.first_beyond_keys().is_some()
+    {
+        return None;
+    }
+    let collections = collections(history);
+    let last: BTreeMap<&str, &Operation> = history.operations().map(|it| (&*it.key, it)).collect();
+    let mut values = Vec::new();
+    let mut all_were_read = true;
+    for (key, last) in last {
+        let mut held = state.replicas_of(key).map(|replica| replica.get(key));
+        let value = held.next()?;
+        if held.any(|other| other != value) {
+            return None;
+        }
+        all_were_read &= last.is_ok() && !last.is_update() && last.returned() == value;
+        values.push(match value {
+            Some(_) => format!("{key} = {}", show(last, value, &collections)),
+            None => format!("no {key}"),
+        });
+    }
+    let at = Instant::from_nanos(nanos(report.virtual_ms));
+    let text = format!("in the end, the replicas hold {}", list(&values));
+    (!all_were_read).then(|| StoryLine::event(at, "end", text))
+}
+
+struct Narrator<'a> {
+    scenario: &'a Scenario,
+    labels: &'a NodeLabels,
+    names_replicas: bool,
+    stale_reads: BTreeSet<OperationId>,
+    collections: BTreeSet<&'a str>,
+}
+
+impl Narrator<'_> {
+    fn line(&self, operation: &Operation) -> StoryLine {
+        let is_stale = self.stale_reads.contains(&operation.id);
+        let text = format!(
+            "{} {}{}",
+            self.user(operation),
+            self.request(operation),
+            self.result(operation, is_stale)
+        );
+        let topic = format!(
+            "{} {} {} {is_stale}",
+            operation.session.0,
+            operation.function.name(),
+            operation.completion().map_or("info", Completion::name)
+        );
+        StoryLine::operation(operation, topic, text)
+    }
+
+    /// The user, and the device if the user has several.
+    fn user(&self, operation: &Operation) -> String {
+        let clients = &self.scenario.clients;
+        let client = &clients[operation.session.0 as usize];
+        let user = user_name(client);
+        if clients.iter().filter(|it| it.user == client.user).count() > 1 {
+            format!("{user} ({})", client.name)
+        } else {
+            user
+        }
+    }
+
+    fn request(&self, operation: &Operation) -> String {
+        let key = shorten(&operation.key, VALUE_CHARS_MAX);
+        let show = |value| show(operation, value, &self.collections);
+        match &operation.function {
+            Function::Write(value) => format!("writes {key} = {}", show(Some(value))),
+            Function::CompareAndSet { expected, new } => format!(
+                "sets {key} to {} if it holds {}",
+                show(Some(new)),
+                show(expected.as_ref())
+            ),
+            Function::Add(amount) => format!("adds {amount} to {key}"),
+            Function::Append(value) => format!("appends {} to {key}", show(Some(value))),
+            Function::Insert(value) => format!("adds {} to {key}", show(Some(value))),
+            Function::Remove(value) => format!("removes {} from {key}", show(Some(value))),
+            Function::Create(value) => format!("inserts {} into {key}", show(Some(value))),
+            Function::Execute(text) => format!("runs {}", show(Some(text))),
+            other => format!("{}s {key}", other.name()),
+        }
+    }
+
+    fn result(&self, operation: &Operation, is_stale: bool) -> String {
+        let Some(completed) = &operation.completed else {
+            return ", and gets no answer".to_owned();
+        };
+        let end = completed.at;
+        let value = match &completed.completion {
+            Completion::Ok(value) => value.as_ref(),
+            Completion::Fail(reason) => return format!("; it fails at {end} ({reason})"),
+            Completion::Info(reason) => {
+                return format!("; the outcome is unknown at {end} ({reason})");
+            }
+        };
+        let replica = self
+            .labels
+            .answered_by(operation)
+            .filter(|_| self.names_replicas);
+        let place = replica.map(|it| format!(" at {it}")).unwrap_or_default();
+        let shown = show(operation, value, &self.collections);
+        let mut text = match (&operation.function, value, replica) {
+            (Function::Read, ..) | (Function::Execute(_), Some(_), _) => {
+                format!("{place} and gets {shown}")
+            }
+            (Function::Create(_), ..) => format!("{place} and gets the number {shown}"),
+            (.., Some(replica)) => format!("; {replica} acknowledges"),
+            (.., None) => String::new(),
+        };
+        if is_stale {
+            text.push_str(" (stale)");
+        }
+        let took = end.since(operation.invoked_at);
+        if took >= SLOW {
+            let link = if text.is_empty() {
+                ", which takes"
+            } else {
+                " after"
+            };
+            let _ = write!(text, "{link} {took}");
+        }
+        text
+    }
+}
+
+/// Whether it matters who answered. If each key has its own replicas, several answer together, unless the script picks one.
+fn names_replicas(scenario: &Scenario) -> bool {
+    let has_placement = scenario
+        .cluster
+        .protocol
+        .family()
+        .placement(scenario)
+        .is_some();
+    scenario.steps.iter().any(|step| step.replica.is_some())
+        || (scenario.replicas.len() > 1 && !has_placement)
+}
+
+/// The keys that hold sets or lists. Several values under any other key are siblings.
+fn collections(history: &History) -> BTreeSet<&str> {
+    history
+        .operations()
+        .filter(|it| matches!(it.function, Function::Insert(_) | Function::Append(_)))
+        .map(|it| &*it.key)
+        .collect()
+}
+
+/// A value of this operation's key.
+fn show(operation: &Operation, value: Option<&Value>, collections: &BTreeSet<&str>) -> String {
+    let quote = |value: &Value| match value {
+        Value::Text(_) => format!("{:?}", shorten(&operation.show(value), VALUE_CHARS_MAX)),
+        other => other.to_string(),
+    };
+    let Some(value) = value else {
+        return "nothing".to_owned();
+    };
+    let Some(elements) = value.as_list() else {
+        return quote(value);
+    };
+    let is_collection = elements.len() < 2 || collections.contains(&*operation.key);
+    if elements.len() > ELEMENTS_MAX {
+        let what = if is_collection { "element" } else { "sibling" };
+        return plural(elements.len() as u64, what);
+    }
+    let quoted: Vec<String> = elements.iter().map(quote).collect();
+    if is_collection {
+        format!("[{}]", quoted.join(", "))
+    } else {
+        format!("the siblings {}", list(&quoted))
+    }
+}
