@@ -269,7 +269,7 @@ fn an_arbiter_that_is_cut_off_shoots_both_of_a_pair() {
 #[test]
 fn a_pair_whose_machines_come_back_outlives_its_arbiter() {
     let name = "failover/stonith-kills-both";
-    let comes_back = changed(name, "stonith = \"off\"", "stonith = \"cycle\"");
+    let comes_back = changed(name, "stonith = \"power-off\"", "stonith = \"cycle\"");
     let patient = changed(name, "timeout = \"200ms\"", "timeout = \"500ms\"");
     for (text, failovers) in [(comes_back, 2), (patient, 0)] {
         let available = text.replace("verdict = \"violated\"", "verdict = \"holds\"");

@@ -2,10 +2,11 @@
 //! of the `[[service]]` that is the master, how long it waits.
 
 use seedbed_protocols::inspect::Role;
-use seedbed_protocols::replication::chain::{Config, Message, Note, Planted, SETTINGS};
+use seedbed_protocols::replication::chain::{Config, Message, Note, Planted, Reads, SETTINGS};
 use seedbed_sim::{NodeId, Span};
 
 use super::services::ServiceKind;
+use super::unused::UnusedSettings;
 use super::wiring::Wiring;
 use super::{Ability, Family, Protocol, declared};
 use crate::file::cluster::Members;
@@ -77,6 +78,13 @@ impl Family for Settings {
 
     fn role_when_down(&self) -> Option<Role> {
         Some(Role::Spare)
+    }
+
+    fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
+        // A relaxed read can show a version that even the tail has not acknowledged yet.
+        if scenario.replicas.len() == 1 && !matches!(self.reads, Reads::Relaxed { .. }) {
+            unused.add("reads", "the only replica is the tail");
+        }
     }
 
     fn read(&mut self, table: &Table<'_>, _: &Members<'_, '_>) {

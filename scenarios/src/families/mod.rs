@@ -17,6 +17,7 @@
 //! - **Settings** are declared beside the protocol, [once](seedbed_protocols::settings), and read, written and put back to their
 //!   defaults from there ([`declared`]). What takes more than a value to say has a reader and a writer in the family's folder.
 //! - **Abilities** ([`Ability`]): what a family lacks it refuses, by name and with a reason, when a file asks for it.
+//! - **Unused settings** ([`unused`]): a setting that is valid but has no effect gets a warning, and the file still runs.
 //! - **Services** ([`services`]): nodes that are neither replicas nor clients belong to a family too.
 //! - **External protocols** ([`ExternalProtocol`]) are defined in other crates, and need no line in the list.
 
@@ -25,11 +26,13 @@ pub(crate) mod declared;
 mod external;
 mod milestones;
 pub(crate) mod services;
+pub(crate) mod unused;
 mod wiring;
 
 use seedbed_protocols::inspect::Role;
 use seedbed_sim::{NodeId, Span};
 
+use self::unused::UnusedSettings;
 use self::wiring::Wiring;
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
@@ -229,6 +232,11 @@ pub(crate) trait Family {
         None
     }
 
+    /// Whether two steps may write the same value to one key. Checks that need unique values then reach no verdict.
+    fn allows_repeated_values(&self) -> bool {
+        false
+    }
+
     /// Whether anything waits for a majority of the replicas, or for all.
     fn counts_replicas(&self) -> bool {
         false
@@ -258,6 +266,9 @@ pub(crate) trait Family {
     fn fixed_setting(&self, _new: &Protocol) -> Option<&'static str> {
         None
     }
+
+    /// Adds the settings that have no effect in `scenario`, whether or not its file gives them.
+    fn unused_settings(&self, _scenario: &Scenario, _unused: &mut UnusedSettings) {}
 
     /// Reads the settings from `[cluster]`.
     fn read(&mut self, table: &reader::Table<'_>, members: &Members<'_, '_>);

@@ -204,6 +204,7 @@
 
 mod apply;
 mod bound;
+mod brackets;
 pub(crate) mod change;
 pub(crate) mod cluster;
 pub(crate) mod diagnostic;
@@ -234,6 +235,7 @@ mod suggestions;
 mod switchover;
 mod synonyms;
 mod timeline;
+mod warnings;
 pub(crate) mod write;
 
 #[cfg(test)]
@@ -245,6 +247,7 @@ pub(crate) use near::{alternatives, nearest, quoted};
 pub(crate) use network::distribution_of;
 pub use schema::schema;
 pub(crate) use synonyms::meant;
+pub use warnings::warnings;
 pub(crate) use write::write_without;
 pub use write::{Comments, Part, write, write_with};
 
@@ -327,7 +330,9 @@ fn parse_among(
     let problems = Problems::default();
     match read_text_among(protocols, text, &problems) {
         Some(scenario) if problems.is_empty() => Ok(scenario),
-        _ => Err(problems.into_errors(file_name, text)),
+        _ => Err(problems
+            .into_errors(file_name, text)
+            .with_default_help(&|it| brackets::help(protocols, text, it))),
     }
 }
 
@@ -397,7 +402,7 @@ fn syntax_problem(error: &toml::de::Error) -> Problem {
     let span = error.span().unwrap_or(0..0);
     let message = error.message().lines().collect::<Vec<_>>().join("; ");
     match message.as_str() {
-        "duplicate key" => Problem::new(span, "this is given twice").expected("each key once"),
+        "duplicate key" => Problem::new(span, brackets::DUPLICATE).expected("each key once"),
         _ => Problem::new(span, message),
     }
 }

@@ -325,7 +325,7 @@ pub struct Step {
     pub when: When,
     /// The client that does it.
     pub client: NodeId,
-    /// What it does. What a put or a create writes, no other step of the file writes to the same key.
+    /// What it does. No two steps write the same value to one key, unless the protocol allows it.
     pub function: Function,
     /// The key, in which `{NAME}` stands for the number that the step of this name has got.
     pub key: String,

@@ -190,10 +190,12 @@ impl<'a> Table<'a> {
             return Vec::new();
         };
         if array.value.get_ref().is_table() {
-            array.wrong("is one table, and there may be many", |problem| {
-                problem.expected(format!("`[[{field}]]`, with two brackets"))
-            });
-            return Vec::new();
+            array.wrong(
+                "is a single table, but must be an array of tables",
+                |problem| problem.expected(format!("`[[{field}]]`, with two brackets")),
+            );
+            // It is read all the same, so that tables that refer to it are not blamed too.
+            return array.table(what).into_iter().collect();
         }
         let items = array.items("tables", count_max).unwrap_or_default();
         items.iter().filter_map(|item| item.table(what)).collect()

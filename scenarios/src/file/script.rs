@@ -9,7 +9,7 @@ use super::names::Names;
 use super::near::{nearest, quoted};
 use super::reader::{Table, Value};
 use super::{KEY_BYTES_MAX, STEPS_MAX, TEXT_BYTES_MAX};
-use crate::families::{Ability, read_statement, table_of, who_can};
+use crate::families::{Ability, Family, read_statement, table_of, who_can};
 use crate::history::Function;
 
 /// What a step can do, and the function of histories that it is.
@@ -336,7 +336,9 @@ impl<'a> Script<'a, '_> {
                 problem.expected("a value that no load makes")
             });
         }
-        if !self.written.insert((key?, text)) {
+        let family = self.protocol.map(Protocol::family);
+        let may_repeat = family.is_some_and(Family::allows_repeated_values);
+        if !self.written.insert((key?, text)) && !may_repeat {
             let message = format!(
                 "is {}, which another step writes to the same key",
                 quoted(text)

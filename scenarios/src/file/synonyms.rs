@@ -46,6 +46,18 @@ pub(super) const SYNONYMS: &[(&str, &[&str])] = &[
         ],
     ),
     ("chain", &["chain-replication", "craq"]),
+    (
+        "multi-leader",
+        &[
+            "multi-master",
+            "master-master",
+            "active-active",
+            "multi-primary",
+        ],
+    ),
+    ("leaderless", &["dynamo", "dynamo-style"]),
+    ("last-write-wins", &["lww", "last-writer-wins"]),
+    ("cycle", &["reboot", "power-cycle"]),
     ("tables", &["sql", "relational"]),
     ("leader", &["primary", "master"]),
     (
@@ -142,6 +154,31 @@ pub(super) const SYNONYMS: &[(&str, &[&str])] = &[
     ("rate_per_minute", &["rate"]),
     ("clients", &["threads", "connections", "concurrency"]),
     ("value_bytes", &["value-size", "size"]),
+    // Settings of the cluster, as Dynamo, Cassandra, Riak, PostgreSQL, MySQL and MongoDB call them.
+    ("copies", &["n", "n-val", "rf", "replication-factor"]),
+    ("replicas", &["n", "nodes", "servers", "replication-factor"]),
+    ("read", &["r", "read-quorum", "read-consistency"]),
+    ("write", &["w", "write-quorum", "write-consistency"]),
+    ("level", &["cl", "consistency", "consistency-level"]),
+    ("hints", &["hinted-handoff", "hinted-handoff-enabled"]),
+    ("hint_window", &["max-hint-window", "max-hint-window-in-ms"]),
+    ("tombstone_grace", &["gc-grace", "gc-grace-seconds"]),
+    ("virtual_nodes", &["vnodes", "num-tokens"]),
+    ("phi", &["phi-convict-threshold"]),
+    ("conflicts", &["allow-mult", "conflict-resolution"]),
+    (
+        "acknowledgement",
+        &["w", "acks", "write-concern", "synchronous-commit"],
+    ),
+    ("routing", &["read-preference"]),
+    ("heartbeat", &["heartbeat-interval"]),
+    ("election", &["election-timeout"]),
+    ("retention", &["wal-keep-size"]),
+    ("log", &["binlog-format"]),
+    (
+        "site",
+        &["dc", "datacenter", "data-center", "data-centre", "region"],
+    ),
 ];
 
 /// What a person means by a word that is none of the candidates: the one that others call so, else the one that is written much

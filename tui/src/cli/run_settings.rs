@@ -1,7 +1,6 @@
 //! `seedbed run --set`: runs a scenario with changed settings, and says what the change cured or broke.
 
-use seedbed_scenarios::file::Scenario;
-use seedbed_scenarios::file::edit;
+use seedbed_scenarios::file::{self, Scenario, edit};
 use seedbed_scenarios::report::{ChangedRun, NarratedReport};
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
@@ -18,18 +17,21 @@ pub(super) struct Configured {
     /// The scenario as its file has it; `None` if there are no settings.
     original: Option<Scenario>,
     settings: Vec<String>,
+    /// The settings, of the file or the command line, that have no effect.
+    warnings: Vec<String>,
 }
 
 impl Configured {
     /// Reads the source only once, because it may be a pipe.
     pub(super) fn load(source: &Source, settings: Vec<String>) -> anyhow::Result<Self> {
         let (name, (text, original)) = (source.name(), source.read()?);
-        let (scenario, original) = if settings.is_empty() {
-            (original, None)
+        let ((text, scenario), original) = if settings.is_empty() {
+            ((text, original), None)
         } else {
-            (edit::apply(&name, &text, &settings)?.1, Some(original))
+            (edit::apply(&name, &text, &settings)?, Some(original))
         };
         Ok(Self {
+            warnings: file::warnings(&text, &scenario),
             name,
             scenario,
             original,
@@ -40,10 +42,12 @@ impl Configured {
     /// Prints the report of its run. With settings, it first runs the original scenario for comparison.
     pub(super) fn print(
         &self,
-        report: NarratedReport,
+        mut report: NarratedReport,
         format: Format,
         layout: ReportLayout,
     ) -> anyhow::Result<Exit> {
+        let warnings = &mut report.report.warnings;
+        warnings.splice(..0, self.warnings.iter().cloned());
         let width = layout.width.unwrap_or_else(output::width);
         let (text, succeeded) = if let Some(original) = &self.original {
             let original = session::open(

@@ -75,8 +75,12 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
 ];
 
-/// What can be done with the machine of a leader that is taken for dead.
-const SHOTS: [(&str, Power); 2] = [("off", Power::Off), ("cycle", Power::Cycle)];
+/// What can be done to the machine of a leader that is presumed dead. Of two words for one action, the first is written.
+const SHOTS: [(&str, Power); 3] = [
+    ("power-off", Power::Off),
+    ("cycle", Power::Cycle),
+    ("off", Power::Off),
+];
 
 /// Those of an arbiter.
 pub const ARBITER: &[Setting<Arbitration>] = &[
@@ -103,7 +107,7 @@ pub const ARBITER: &[Setting<Arbitration>] = &[
     ),
     Setting {
         name: "stonith",
-        about: "what is done to the old leader's machine first. `off`: it stays off until it is restarted or the scenario ends. `cycle`: it comes back after half a second",
+        about: "what is done to the old leader's machine first. `power-off`: it stays off until it is restarted or the scenario ends. `cycle`: it comes back after half a second. `off`: the same as `power-off`; it does not disable STONITH",
         form: Form::Word {
             words: || SHOTS.iter().map(|(word, _)| *word).collect(),
             get: |arbiter| {

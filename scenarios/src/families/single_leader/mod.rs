@@ -3,12 +3,14 @@
 mod acknowledgement;
 mod nodes;
 mod retention;
+mod unused;
 mod upstream;
 
 use seedbed_protocols::replication::single_leader::{Election, Message, Note, Reads, SETTINGS, Wait};
 use seedbed_sim::{NodeId, Span};
 
 use super::services::read_phi;
+use super::unused::UnusedSettings;
 use super::{Ability, Apply, Family, Keep, Order, Protocol, Upstream, declared};
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
@@ -68,6 +70,10 @@ impl Family for Settings {
 
     fn upstreams(&self) -> &[Upstream] {
         &self.upstreams
+    }
+
+    fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
+        unused::add(self, scenario, unused);
     }
 
     fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {

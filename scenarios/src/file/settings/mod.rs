@@ -26,7 +26,7 @@ use toml_edit::{Key, Value};
 
 use super::diagnostic::Problems;
 use super::near::{nearest, quoted};
-use super::read_text;
+use super::{meant, read_text};
 use document::{Action, Editor};
 
 /// A place in a scenario file: the tables on the way to it, and its field.
@@ -228,7 +228,7 @@ impl Settings {
         self.tables.iter().flat_map(places)
     }
 
-    /// What may have been meant by a name: a setting that is written much like it, or one whose last part is.
+    /// What may have been meant by a name: a setting that is written much like it, or one whose last part is, or has that name elsewhere.
     fn nearest(&self, given: &str) -> Option<Place> {
         let texts: Vec<(Place, String)> = self
             .places()
@@ -240,7 +240,7 @@ impl Settings {
         let whole = nearest(given, texts.iter().map(|(_, text)| text.as_str()));
         let at = whole.and_then(|near| texts.iter().position(|(_, text)| text == near));
         let by_last = || {
-            let near = nearest(&last_of(given), lasts.iter().map(String::as_str))?;
+            let near = meant(&last_of(given), lasts.iter().map(String::as_str))?;
             lasts.iter().position(|last| last == near)
         };
         at.or_else(by_last).map(|at| texts[at].0.clone())

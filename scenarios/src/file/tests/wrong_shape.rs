@@ -157,10 +157,12 @@ fn a_text_for_a_table() {
 fn one_table_for_many() {
     let text = small_with("[[expect]]", "[expect]");
     insta::assert_snapshot!(told(&text), @"
-    small.toml:51:1: error: `expect` is one table, and there may be many
+    small.toml:51:1: error: `expect` is a single table, but must be an array of tables
        |
     51 | [expect]
        | ^^^^^^^^ expected `[[expect]]`, with two brackets
+       |
+       = help: did you mean `[[expect]]`?
     ");
 }
 

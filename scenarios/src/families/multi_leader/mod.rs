@@ -2,6 +2,8 @@
 //!
 //! Every replica without a site leads. Of replicas in one site the first one leads, and the others follow it.
 
+mod unused;
+
 use seedbed_protocols::inspect::Role;
 use seedbed_protocols::replication::multi_leader::handler::Handler;
 use seedbed_protocols::replication::multi_leader::topology::{Rewiring, Shape, Topology};
@@ -10,6 +12,7 @@ use seedbed_protocols::replication::multi_leader::{
 };
 use seedbed_sim::{NodeId, Span};
 
+use super::unused::UnusedSettings;
 use super::wiring::{MESH_MAX, Wiring};
 use super::{Ability, Family, Protocol, declared};
 use crate::file::cluster::Members;
@@ -131,8 +134,17 @@ impl Family for Settings {
         }
     }
 
+    /// Two editors can insert the same text. Every rule allows it, so that a scenario can compare the rules.
+    fn allows_repeated_values(&self) -> bool {
+        true
+    }
+
     fn repair_round(&self, _: &Scenario) -> Option<Span> {
         Some(self.report_every)
+    }
+
+    fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
+        unused::add(&configured(self, scenario), scenario, unused);
     }
 
     fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {

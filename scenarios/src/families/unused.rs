@@ -1,0 +1,106 @@
+//! Settings that have no effect in a scenario, such as `texts` where no text is merged.
+//!
+//! A family lists them in [`Family::unused_settings`](super::Family::unused_settings), whether or not the file gives them.
+//! [`file::warnings`](crate::file::warnings) reports those that it does give. A rule must hold at every seed: it may look at the
+//! configuration and the workload, but not at a run.
+
+use seedbed_protocols::storage::EngineKind;
+use seedbed_protocols::storage::lsm::Compression;
+use seedbed_sim::NodeId;
+
+use crate::file::model::{Load, Scenario, Writes};
+use crate::history::Function;
+
+/// A setting that has no effect.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct UnusedSetting {
+    /// The replica or service that it belongs to; `None` for a setting of the whole cluster.
+    pub(crate) node: Option<NodeId>,
+    /// Its name, with a dot before a field of a table: `apply.workers`.
+    pub(crate) name: &'static str,
+    /// Completes the sentence "`name` has no effect, because …".
+    pub(crate) reason: &'static str,
+}
+
+/// The settings that have no effect in one configuration.
+#[derive(Debug, Default)]
+pub(crate) struct UnusedSettings(Vec<UnusedSetting>);
+
+impl UnusedSettings {
+    /// Applies the rules of the scenario's family, and those of its engines.
+    pub(crate) fn of(scenario: &Scenario) -> Self {
+        let mut unused = Self::default();
+        let family = scenario.cluster.protocol.family();
+        family.unused_settings(scenario, &mut unused);
+        unused.add_engine_settings(scenario);
+        unused
+    }
+
+    /// Adds a setting of `[cluster]`.
+    pub(super) fn add(&mut self, name: &'static str, reason: &'static str) {
+        let node = None;
+        self.0.push(UnusedSetting { node, name, reason });
+    }
+
+    /// Adds a setting of one replica or service.
+    pub(super) fn add_at(&mut self, node: NodeId, name: &'static str, reason: &'static str) {
+        let node = Some(node);
+        self.0.push(UnusedSetting { node, name, reason });
+    }
+
+    /// Adds a setting that each replica has.
+    pub(super) fn add_at_replicas(
+        &mut self,
+        scenario: &Scenario,
+        name: &'static str,
+        reason: &'static str,
+    ) {
+        for node in scenario.node_ids().take(scenario.replicas.len()) {
+            self.add_at(node, name, reason);
+        }
+    }
+
+    /// The settings, in the order in which they were added. One can occur twice, with different reasons.
+    pub(crate) fn into_vec(self) -> Vec<UnusedSetting> {
+        self.0
+    }
+
+    fn add_engine_settings(&mut self, scenario: &Scenario) {
+        for (node, replica) in scenario.node_ids().zip(&scenario.replicas) {
+            let storage = &replica.storage;
+            match storage.engine {
+                EngineKind::Memory | EngineKind::Log => {
+                    let reason = "the engines `log` and `memory` have no background work";
+                    self.add_at(node, "maintenance", reason);
+                }
+                EngineKind::Cow => {
+                    let reason = "the engine `cow` does its background work in one step";
+                    self.add_at(node, "maintenance.slice_bytes", reason);
+                }
+                EngineKind::Lsm if storage.options.lsm.compression == Compression::None => {
+                    let reason = "`compression` is \"none\"";
+                    self.add_at(node, "engine.compression_from_level", reason);
+                }
+                _ => {}
+            }
+        }
+    }
+}
+
+/// Whether a step or a load may perform an operation that `matches`. The values in a load's operations are empty.
+pub(super) fn performs(scenario: &Scenario, matches: impl Fn(&Function) -> bool) -> bool {
+    let in_load = |load: &Load| {
+        let (write, delete) = match load.writes {
+            Writes::Put => (Function::Write("".into()), Function::Delete),
+            Writes::Add => (Function::Insert("".into()), Function::Remove("".into())),
+            // These have no operation that deletes.
+            Writes::Increment => (Function::Add(1), Function::Add(1)),
+            Writes::Append => (Function::Append("".into()), Function::Append("".into())),
+            Writes::Type => (Function::Write("".into()), Function::Write("".into())),
+        };
+        (load.reads_percent > 0 || load.writes == Writes::Type) && matches(&Function::Read)
+            || load.deletes_percent > 0 && matches(&delete)
+            || load.reads_percent + load.deletes_percent < 100 && matches(&write)
+    };
+    scenario.steps.iter().any(|it| matches(&it.function)) || scenario.loads.iter().any(in_load)
+}

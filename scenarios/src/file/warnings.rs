@@ -1,0 +1,137 @@
+//! Warnings about a valid file: settings that it gives and that have no effect.
+//!
+//! A [`Scenario`] has its defaults filled in, so only the text shows which settings a person chose. The families decide which
+//! settings have no effect (`families/unused.rs`).
+
+use std::collections::BTreeSet;
+
+use seedbed_sim::NodeId;
+use toml::de::{DeTable, DeValue};
+
+use super::model::{ChangeAction, Scenario};
+use crate::families::unused::{UnusedSetting, UnusedSettings};
+
+/// A sentence for each setting that `text` gives and that has no effect. `scenario` is what `text` was parsed to.
+///
+/// A setting is not reported if a `[[change]]` makes it take effect later.
+pub fn warnings(text: &str, scenario: &Scenario) -> Vec<String> {
+    let Ok(tree) = DeTable::parse(text) else {
+        return Vec::new();
+    };
+    let file = File::new(tree.get_ref(), scenario);
+    let unused = unused_throughout(scenario);
+    let mut reported: Vec<UnusedSetting> = Vec::new();
+    for setting in &unused {
+        let node = match setting.node {
+            Some(node) if gives(file.table_of(node), setting.name) => Some(node),
+            _ if !gives(file.cluster, setting.name) => continue,
+            Some(node) if !file.inherits(node, setting.name) => continue,
+            _ => None,
+        };
+        let is_covered = |it: &UnusedSetting| {
+            it.node == node && [setting.name, table_name(setting.name)].contains(&it.name)
+        };
+        if !reported.iter().any(is_covered)
+            && (node == setting.node || file.is_unused_by_all_heirs(setting.name, &unused))
+        {
+            reported.push(UnusedSetting { node, ..*setting });
+        }
+    }
+    let sentence = |UnusedSetting { node, name, reason }| match node {
+        Some(node) => {
+            let node = scenario.name(node);
+            format!("`{name}` has no effect at {node}, because {reason}")
+        }
+        None => format!("`{name}` has no effect, because {reason}"),
+    };
+    reported.into_iter().map(sentence).collect()
+}
+
+/// The settings that have no effect at the start, or after any timed change.
+fn unused_throughout(scenario: &Scenario) -> Vec<UnusedSetting> {
+    let mut unused = UnusedSettings::of(scenario).into_vec();
+    // A configuration has no steps, and rules need them.
+    let mut changed = None;
+    for change in &scenario.changes {
+        let ChangeAction::Set {
+            configuration: Some(configuration),
+            ..
+        } = &change.action
+        else {
+            continue;
+        };
+        let changed = changed.get_or_insert_with(|| scenario.clone());
+        changed.cluster.clone_from(&configuration.cluster);
+        changed.replicas.clone_from(&configuration.replicas);
+        changed.services.clone_from(&configuration.services);
+        changed.clients.clone_from(&configuration.clients);
+        let later = UnusedSettings::of(changed).into_vec();
+        let later: BTreeSet<_> = later.iter().map(|it| (it.node, it.name)).collect();
+        unused.retain(|it| later.contains(&(it.node, it.name)));
+    }
+    unused
+}
+
+/// The tables of a file that hold settings.
+struct File<'a> {
+    cluster: Option<&'a DeValue<'a>>,
+    nodes: Option<&'a DeValue<'a>>,
+    services: Option<&'a DeValue<'a>>,
+    replica_count: usize,
+}
+
+impl<'a> File<'a> {
+    fn new(root: &'a DeTable<'a>, scenario: &Scenario) -> Self {
+        let field = |name: &str| root.get(name).map(toml::Spanned::get_ref);
+        Self {
+            cluster: field("cluster"),
+            nodes: field("node"),
+            services: field("service"),
+            replica_count: scenario.replicas.len(),
+        }
+    }
+
+    /// The `[[node]]` or `[[service]]` of a node.
+    fn table_of(&self, node: NodeId) -> Option<&'a DeValue<'a>> {
+        let (tables, index) = match node.index().checked_sub(self.replica_count) {
+            Some(index) => (self.services, index),
+            None => (self.nodes, node.index()),
+        };
+        Some(tables?.as_array()?.get(index)?.get_ref())
+    }
+
+    /// Whether a node takes a setting from `[cluster]`. A `[[node]]` overrides `apply` field by field, and other tables whole.
+    fn inherits(&self, node: NodeId, name: &str) -> bool {
+        let overriding = match table_name(name) {
+            "apply" => name,
+            table => table,
+        };
+        node.index() < self.replica_count && !gives(self.table_of(node), overriding)
+    }
+
+    /// Whether a setting in `[cluster]` has no effect at any replica that takes it from there.
+    fn is_unused_by_all_heirs(&self, name: &str, unused: &[UnusedSetting]) -> bool {
+        let named = unused.iter().filter(|it| it.name == name);
+        let unused_at: BTreeSet<NodeId> = named.filter_map(|it| it.node).collect();
+        // A `[[node]]` with its own `apply` may still inherit some of the fields.
+        let may_inherit = |node: &NodeId| name == "apply" || self.inherits(*node, name);
+        (0..self.replica_count)
+            .map(super::model::node_id)
+            .filter(may_inherit)
+            .all(|node| unused_at.contains(&node))
+    }
+}
+
+/// `apply`, for `apply.workers` and for `apply` itself.
+fn table_name(name: &str) -> &str {
+    name.split_once('.').map_or(name, |(table, _)| table)
+}
+
+/// Whether a table has a value at a dotted name.
+fn gives(table: Option<&DeValue<'_>>, name: &str) -> bool {
+    let mut value = table;
+    for key in name.split('.') {
+        value = value.and_then(|it| Some(it.as_table()?.get(key)?.get_ref()));
+    }
+    value.is_some()
+}

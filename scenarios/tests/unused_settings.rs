@@ -1,0 +1,155 @@
+//! Warnings about settings that have no effect.
+
+use seedbed_scenarios::catalog::CATALOG;
+use seedbed_scenarios::file::{self, edit};
+use seedbed_scenarios::session::{self, Keep};
+use seedbed_sim::Seed;
+
+const LOAD: &str = r#"load = [{ name = "users", kind = "closed", clients = 3, think = "20ms", keys = { count = 2 } }]"#;
+const NODES: &str = r#"node = [{ name = "a" }, { name = "b" }, { name = "c" }]"#;
+const MASTER: &str = r#"service = [{ name = "master", kind = "master", timeout = "500ms" }]"#;
+
+/// A short scenario with a load on three replicas, after some assignments.
+fn scenario(protocol: &str, assignments: &[&str]) -> (String, file::Scenario) {
+    let service = if protocol == "chain" { MASTER } else { "" };
+    let text = format!(
+        "schema = 1\ntitle = \"t\"\nduration = \"300ms\"\n{LOAD}\n{NODES}\n{service}\n[cluster]\nprotocol = \"{protocol}\"\n"
+    );
+    let assignments: Vec<String> = assignments.iter().map(ToString::to_string).collect();
+    edit::apply("t.toml", &text, &assignments).unwrap_or_else(|error| panic!("{error}"))
+}
+
+fn warnings(protocol: &str, assignments: &[&str]) -> Vec<String> {
+    let (text, scenario) = scenario(protocol, assignments);
+    file::warnings(&text, &scenario)
+}
+
+/// The digest of a run, and its history.
+fn run(protocol: &str, assignments: &[&str]) -> (String, Vec<String>) {
+    let run = session::open(
+        "t",
+        scenario(protocol, assignments).1,
+        Seed(3),
+        Keep::Digest,
+    );
+    let digest = run.report().digest.to_string();
+    (digest, run.history().json_lines().collect())
+}
+
+const ONE_REPLICA: &[&str] = &["node=[{name='a'}]"];
+const ONE_SITE: &[&str] = &[
+    "sites=['eu']",
+    "node=[{name='a',site='eu'},{name='b',site='eu'}]",
+];
+const CACHE: &[&str] = &["service=[{name='cache',kind='outside-store'}]"];
+
+/// A protocol, the rest of the configuration, the name in the warning, and an assignment that has no effect.
+#[rustfmt::skip]
+const UNUSED: &[(&str, &[&str], &str, &str)] = &[
+    ("single-leader", &[], "rewound", "rewound=park"),
+    ("single-leader", &[], "setup", "setup=copy-files"),
+    ("single-leader", &[], "may_lead", "node.b.may_lead=false"),
+    ("single-leader", &[], "apply", "node.a.apply={takes='5ms',workers=2}"),
+    ("single-leader", &[], "apply.workers", "cluster.apply={workers=4}"),
+    ("single-leader", &[], "apply.order", "node.b.apply={order='done'}"),
+    ("single-leader", &[], "apply.long_reads", "cluster.apply={long_reads='hold-apply'}"),
+    ("single-leader", CACHE, "fencing", "service.cache.fencing=true"),
+    ("single-leader", ONE_REPLICA, "acknowledgement", "acknowledgement=all"),
+    ("single-leader", &[], "maintenance", "cluster.maintenance={every_entries=1}"),
+    ("single-leader", &["cluster.engine=cow", "checkpoint_entries=2"], "maintenance.slice_bytes", "cluster.maintenance={slice_bytes=1}"),
+    ("single-leader", &["cluster.engine={kind='lsm',memtable_bytes=256,compression='none'}"], "engine.compression_from_level", "cluster.engine.compression_from_level=0"),
+    ("chain", ONE_REPLICA, "reads", "reads=anywhere"),
+    ("tables", &["cluster.engine=memory"], "maintenance", "node.b.maintenance={every_entries=1}"),
+    ("multi-leader", &["load.users.writes=increment"], "conflicts", "conflicts=siblings"),
+    ("multi-leader", &["load.users.writes=add"], "conflicts", "conflicts=last-received"),
+    ("multi-leader", &[], "counters", "counters=grow-only"),
+    ("multi-leader", &[], "sets", "sets=two-phase"),
+    ("multi-leader", &[], "auto_increment", "auto_increment=next"),
+    ("multi-leader", &[], "clock_ahead_max", "clock_ahead_max=1ms"),
+    ("multi-leader", &[], "handler_runs", "handler_runs=on-read"),
+    ("multi-leader", &[], "texts", "texts=transform"),
+    ("multi-leader", &["conflicts=edits"], "causal_order", "causal_order=false"),
+    ("multi-leader", &[], "request_timeout", "request_timeout=1ms"),
+    ("multi-leader", &[], "reads_at", "reads_at=site"),
+    ("multi-leader", &["node=[{name='a'},{name='b'}]"], "topology", "topology=ring"),
+    ("multi-leader", ONE_SITE, "detection", "detection=synchronous"),
+    ("multi-leader", ONE_SITE, "writes_at", "writes_at=home"),
+    ("multi-leader", &["cluster.engine=hash"], "maintenance", "cluster.maintenance={every_entries=1}"),
+];
+
+#[test]
+fn a_setting_that_is_reported_as_unused_leaves_the_digest_unchanged() {
+    for (protocol, base, name, assignment) in UNUSED {
+        let changed = [base, &[*assignment][..]].concat();
+        assert_eq!(warnings(protocol, base), [""; 0], "{base:?}");
+        let found = warnings(protocol, &changed);
+        let start = format!("`{name}` has no effect");
+        assert!(
+            matches!(&found[..], [only] if only.starts_with(&start)),
+            "{assignment}: {found:?}"
+        );
+        assert_eq!(
+            run(protocol, base).0,
+            run(protocol, &changed).0,
+            "{assignment}"
+        );
+    }
+}
+
+/// Changes carry their timestamps, so the digest differs although nothing compares them.
+#[test]
+fn an_unused_clock_leaves_the_history_unchanged() {
+    let changed = ["conflicts=siblings", "cluster.clock=lamport"];
+    assert_eq!(warnings("multi-leader", &changed).len(), 1);
+    assert_eq!(
+        run("multi-leader", &changed).1,
+        run("multi-leader", &changed[..1]).1
+    );
+}
+
+#[test]
+fn a_setting_that_has_an_effect_is_not_reported() {
+    #[rustfmt::skip]
+    let used: &[(&str, &[&str])] = &[
+        ("single-leader", &["election={timeout='200ms'}", "rewound=park", "node.b.may_lead=false", "node.a.apply={takes='1ms'}"]),
+        ("single-leader", &["retention={keep='slots'}", "setup=copy-files", "acknowledgement=all"]),
+        // One replica that inherits the setting uses it.
+        ("single-leader", &["cluster.apply={workers=4}", "node.c.apply={takes='1ms'}"]),
+        ("single-leader", &["cluster.maintenance={every_entries=1}", "node.c.engine=lsm"]),
+        // It takes effect later.
+        ("multi-leader", &["request_timeout=1s", "change=[{at='100ms',set=['detection=synchronous']}]"]),
+        ("multi-leader", &["conflicts=siblings", "topology=ring"]),
+        ("multi-leader", &["load.users.writes=increment", "counters=grow-only"]),
+        ("chain", &["reads=anywhere"]),
+    ];
+    for (protocol, assignments) in used {
+        assert_eq!(warnings(protocol, assignments), [""; 0], "{assignments:?}");
+    }
+}
+
+#[test]
+fn a_default_that_is_written_out_is_reported_too() {
+    let assignments = ["load.users.writes=increment", "conflicts=last-write-wins"];
+    let found = warnings("multi-leader", &assignments);
+    assert!(found[0].contains("does not apply to counters"), "{found:?}");
+}
+
+#[test]
+fn a_setting_of_one_replica_is_reported_with_its_name() {
+    assert_eq!(
+        warnings("single-leader", &["node.c.may_lead=false"]),
+        [
+            "`may_lead` has no effect at c, because the leader never changes without an `election` or an arbiter"
+        ]
+    );
+}
+
+#[test]
+fn no_catalog_scenario_has_an_unused_setting() {
+    let found: Vec<_> = CATALOG
+        .iter()
+        .map(|entry| (entry.name, file::warnings(entry.text, &entry.load())))
+        .filter(|(_, warnings)| !warnings.is_empty())
+        .collect();
+    assert!(found.is_empty(), "{found:#?}");
+}
