@@ -7,7 +7,7 @@
 //! ```
 //!
 //! If two leaders ask at the same time, the one that comes first in the cluster wins. So of two concurrent bookings at most one succeeds.
-//! But a write needs every leader, and fails while one is down.
+//! But a write needs every leader, and fails while one is down, unless the others [evict](super::eviction) it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -17,11 +17,17 @@ use seedbed_sim::{NodeId, Reason, Span, TimerHandle};
 
 use super::change::Change;
 use super::config::Planted;
+use super::grants::Grant;
 use super::message::{Asked, Message, Timer};
 use super::node::{Cx, Handled};
 use super::note::Note;
 use super::replica::Replica;
 use crate::versioning::VersionVector;
+
+const NO_MAJORITY: (Reason, &str) = (
+    Reason::Unavailable,
+    "it cannot reach a majority of the leaders",
+);
 
 /// A write that waits for the other leaders.
 #[derive(Clone, Debug)]
@@ -30,6 +36,8 @@ struct Claim {
     asked: Arc<Asked>,
     /// Leaders that have not answered.
     silent: BTreeSet<NodeId>,
+    /// How many other leaders have granted the key.
+    grant_count: usize,
     timer: TimerHandle,
 }
 
@@ -38,7 +46,7 @@ struct Claim {
 pub(super) struct Claims {
     last_number: u64,
     own: BTreeMap<u64, Claim>,
-    /// Whom it has granted a key, and in which claim.
+    /// Whom it has granted a key, and in which claim. Empty in a cluster that evicts, whose grants are durable.
     granted: BTreeMap<Bytes, (NodeId, u64)>,
 }
 
@@ -53,13 +61,19 @@ impl Replica {
     /// Asks all other leaders for a key before it is written.
     pub(super) fn claim(&mut self, asked: &Arc<Asked>, cx: &mut Cx<'_>) -> Handled {
         let key = asked.operation.key().clone();
+        let eviction = self.eviction.as_ref();
+        if eviction.is_some_and(|it| !it.is_primary()) {
+            self.refuse(asked, NO_MAJORITY, cx);
+            return Ok(());
+        }
         let is_taken = self.claims.own.values().any(|it| it.key == key);
-        if is_taken || self.claims.granted.contains_key(&key) {
+        if is_taken || self.is_granted_to_other(&key, self.id) {
             self.refuse(asked, (Reason::Refused, "another leader writes it"), cx);
             return Ok(());
         }
         let settings = &self.config.settings;
-        let silent: BTreeSet<NodeId> = settings.leaders().filter(|it| *it != self.id).collect();
+        let is_asked = |id: &NodeId| *id != self.id && eviction.is_none_or(|it| it.is_member(*id));
+        let silent: BTreeSet<NodeId> = settings.leaders().filter(is_asked).collect();
         if silent.is_empty() {
             return self.write(asked, cx);
         }
@@ -78,10 +92,23 @@ impl Replica {
             key,
             asked: Arc::clone(asked),
             silent,
+            grant_count: 0,
             timer,
         };
         self.claims.own.insert(number, claim);
         Ok(())
+    }
+
+    /// Whether this leader has granted `key` to a leader other than `claimant`.
+    fn is_granted_to_other(&self, key: &Bytes, claimant: NodeId) -> bool {
+        match &self.eviction {
+            Some(eviction) => eviction.grants.is_held_against(key, claimant),
+            None => self
+                .claims
+                .granted
+                .get(key)
+                .is_some_and(|it| it.0 != claimant),
+        }
     }
 
     /// Another leader asks for a key.
@@ -94,9 +121,8 @@ impl Replica {
     ) -> Handled {
         let record = self.store.get(cx.disk(), &key)?.unwrap_or_default();
         let has_newer = record.versions().iter().any(|it| !seen.contains(it.dot));
-        let other = self.claims.granted.get(&key).filter(|it| it.0 != from);
         let grants_always = self.config.settings.planted == Planted::GrantAlways;
-        let mut is_granted = !has_newer && other.is_none() || grants_always;
+        let mut is_granted = !has_newer && !self.is_granted_to_other(&key, from) || grants_always;
         let own = self.claims.own.iter().find(|(_, claim)| claim.key == key);
         let own = own.map(|(number, _)| *number);
         if let Some(own) = own.filter(|_| is_granted && !grants_always) {
@@ -106,7 +132,15 @@ impl Replica {
                 self.give_up(own, (Reason::Refused, "another leader was first"), cx);
             }
         }
-        if is_granted {
+        if is_granted && let Some(eviction) = &mut self.eviction {
+            let grant = Grant {
+                key,
+                seen: seen.clone(),
+            };
+            eviction
+                .grants
+                .add((from, number), grant, &mut self.store, cx.disk())?;
+        } else if is_granted {
             let lease = Span::from_nanos(2 * self.config.settings.request_timeout.as_nanos());
             cx.set_timer(lease, Timer::GrantExpires(key.clone(), number));
             self.claims.granted.insert(key, (from, number));
@@ -123,15 +157,43 @@ impl Replica {
         cx: &mut Cx<'_>,
     ) -> Handled {
         let Some(claim) = self.claims.own.get_mut(&number) else {
-            // It was given up meanwhile.
+            // It has ended, in this life or an earlier one. A durable grant stays until it is released.
+            if is_granted && let Some(eviction) = &mut self.eviction {
+                eviction.release_later(from, number, &self.store.seen);
+            }
             return Ok(());
         };
         if !is_granted {
             self.give_up(number, (Reason::Refused, "another leader writes it"), cx);
             return Ok(());
         }
-        claim.silent.remove(&from);
+        claim.grant_count += usize::from(claim.silent.remove(&from));
+        self.finish_if_answered(number, cx)
+    }
+
+    /// Lets open claims continue without the leaders that have been evicted.
+    pub(super) fn stop_waiting_for_evicted(&mut self, cx: &mut Cx<'_>) -> Handled {
+        let Some(eviction) = &self.eviction else {
+            return Ok(());
+        };
+        for claim in self.claims.own.values_mut() {
+            claim.silent.retain(|it| eviction.is_member(*it));
+        }
+        let numbers: Vec<u64> = self.claims.own.keys().copied().collect();
+        numbers
+            .into_iter()
+            .try_for_each(|number| self.finish_if_answered(number, cx))
+    }
+
+    /// Writes, or fails for lack of a majority, if an open claim waits for no more answers.
+    fn finish_if_answered(&mut self, number: u64, cx: &mut Cx<'_>) -> Handled {
+        let claim = &self.claims.own[&number];
         if !claim.silent.is_empty() {
+            return Ok(());
+        }
+        let eviction = self.eviction.as_ref();
+        if eviction.is_some_and(|it| !it.is_majority_with(claim.grant_count)) {
+            self.give_up(number, NO_MAJORITY, cx);
             return Ok(());
         }
         let claim = self.claims.own.remove(&number).expect("it was found");
@@ -173,9 +235,15 @@ impl Replica {
     }
 
     /// Another leader no longer needs a key.
-    pub(super) fn release(&mut self, from: NodeId, number: u64) {
+    pub(super) fn release(&mut self, from: NodeId, number: u64, cx: &mut Cx<'_>) -> Handled {
+        if let Some(eviction) = &mut self.eviction {
+            return eviction
+                .grants
+                .remove((from, number), &mut self.store, cx.disk());
+        }
         let granted = &mut self.claims.granted;
         granted.retain(|_, grant| *grant != (from, number));
+        Ok(())
     }
 
     /// A leader has neither written nor released a key in time: it may have crashed.
@@ -191,10 +259,15 @@ impl Replica {
     }
 
     /// The change for which a key was granted is here.
-    pub(super) fn settle_grant(&mut self, change: &Change) {
+    pub(super) fn settle_grant(&mut self, change: &Change, cx: &mut Cx<'_>) -> Handled {
+        if let Some(eviction) = &self.eviction {
+            let mut ended = eviction.grants.ended_by(change).into_iter();
+            return ended.try_for_each(|(leader, number)| self.release(leader, number, cx));
+        }
         let granted = self.claims.granted.get(&change.key);
         if granted.is_some_and(|it| it.0 == change.leader) {
             self.claims.granted.remove(&change.key);
         }
+        Ok(())
     }
 }

@@ -318,6 +318,14 @@ pub struct Nodes {
 }
 
 impl Nodes {
+    /// With [`Detection::Synchronous`], leaders stop waiting for one that has been silent for `timeout`, provided that they are still
+    /// a majority. It rejoins once it has caught up.
+    #[must_use]
+    pub fn evicting_after(mut self, timeout: Span) -> Self {
+        Arc::make_mut(&mut self.topology).evict_after = Some(timeout);
+        self
+    }
+
     /// The configuration of a replica with this engine, or this engine and its settings.
     pub fn replica(&self, storage: impl Into<EngineSetup>) -> Config {
         Config::Replica(ReplicaConfig {

@@ -53,7 +53,7 @@ impl Replica {
             }
         }
         applied.extend(self.apply_buffered(cx)?);
-        self.spread(&applied, cx);
+        self.spread(&applied, cx)?;
         if has_more {
             self.report_to(from, true, cx);
         }
@@ -82,7 +82,7 @@ impl Replica {
         let records = records.len() as u64;
         cx.note(Note::TookCopy { from, records });
         let applied = self.apply_buffered(cx)?;
-        self.spread(&applied, cx);
+        self.spread(&applied, cx)?;
         self.report_to(from, true, cx);
         Ok(())
     }
@@ -132,7 +132,7 @@ impl Replica {
         if let Some(conflict) = self.store.apply(cx.disk(), sent.clone(), here)? {
             self.tell_conflict(change.key.clone(), conflict, cx);
         }
-        self.settle_grant(change);
+        self.settle_grant(change, cx)?;
         match change.update {
             // The users of this replica may have typed meanwhile.
             Update::Edits(_) if self.config.settings.transforms_texts() => {

@@ -34,7 +34,8 @@
 //!
 //! - [`WritesAt::Home`]: all writes of a key go to one leader. When the key moves to another one, both can have writes under way.
 //! - [`Detection::Synchronous`] (`claims.rs`): a leader asks all others before it accepts a write. It then needs all of them, and a round
-//!   trip, for each write: what multi-leader replication was to avoid.
+//!   trip, for each write: what multi-leader replication was to avoid. With [`Nodes::evicting_after`], a majority continues without
+//!   leaders that are silent (`eviction.rs`).
 //!
 //! # Invariants
 //!
@@ -55,11 +56,12 @@
 //!
 //! | system | leaders | conflicts |
 //! |---|---|---|
-//! | MySQL, circular | ring, changes carry their server's number | none are detected: what arrives last stays |
+//! | MySQL, circular | ring; a change carries only the ID of its origin | none are detected: what arrives last stays |
 //! | MySQL Group Replication | all to all | certified before the commit: the later one fails |
+//! | Galera | all to all | certified before the commit; a silent node is dropped after `evs.suspect_timeout` |
 //! | PostgreSQL BDR | all to all | the last write wins, or a handler |
 //! | Oracle GoldenGate, Tungsten | any | rules by column, or a handler |
-//! | CouchDB | any, also devices | siblings, of which all replicas show the same one |
+//! | CouchDB | any, also devices | all revisions are kept; a read returns one winner, and the application deletes the others |
 //!
 //! They detect conflicts by row and not by transaction, as this does by key.
 
@@ -70,6 +72,8 @@ mod clocks;
 mod config;
 mod data;
 mod delivery;
+mod eviction;
+mod grants;
 pub mod handler;
 mod message;
 mod neighbours;

@@ -37,9 +37,14 @@ pub(super) type Neighbours = BTreeMap<NodeId, Neighbour>;
 
 impl Replica {
     /// Sends changes that were just applied to all neighbours that need them from here.
-    pub(super) fn spread(&self, changes: &[Sent], cx: &mut Cx<'_>) {
+    ///
+    /// Every handler that applies changes calls this before it sends anything else about them, so eviction syncs them here.
+    pub(super) fn spread(&mut self, changes: &[Sent], cx: &mut Cx<'_>) -> Handled {
+        if self.eviction.is_some() {
+            self.store.sync(cx.disk())?;
+        }
         if changes.is_empty() {
-            return;
+            return Ok(());
         }
         let topology = &self.config.topology;
         let now = now(cx);
@@ -58,6 +63,7 @@ impl Replica {
                 .collect();
             self.send_changes(receiver, (needed, false), cx);
         }
+        Ok(())
     }
 
     /// The change with this replica on its path.
@@ -110,6 +116,9 @@ impl Replica {
         (seen, asks): (VersionVector, bool),
         cx: &mut Cx<'_>,
     ) -> Handled {
+        if let Some(eviction) = &mut self.eviction {
+            eviction.on_report(from, &seen, &self.store.seen, cx);
+        }
         // The link may have been removed meanwhile.
         if !self.config.topology.has_link(self.id, from, now(cx)) {
             return Ok(());

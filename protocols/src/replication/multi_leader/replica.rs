@@ -12,6 +12,7 @@ use super::clocks::StampClock;
 use super::config::{AutoIncrement, Conflicts, Detection, Planted, ReplicaConfig};
 use super::data::Writer;
 use super::delivery::Buffer;
+use super::eviction::Eviction;
 use super::handler::Surroundings;
 use super::message::{Asked, Message, Sent, Timer};
 use super::neighbours::{Neighbours, now};
@@ -41,6 +42,8 @@ pub struct Replica {
     pub(super) buffer: Buffer,
     pub(super) neighbours: Neighbours,
     pub(super) claims: Claims,
+    /// `None` unless this is a leader in a cluster that evicts.
+    pub(super) eviction: Option<Eviction>,
     pub(super) editing: Editing,
     /// The latest conflicts, newest first, and how many there were.
     pub(super) conflicts: VecDeque<(Bytes, Arc<Conflict>)>,
@@ -52,7 +55,7 @@ impl NodeRole<Node> for Replica {
 
     fn boot(config: &ReplicaConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let settings = &config.settings;
-        let store = Store::open(&config.storage, settings, cx.disk())?;
+        let mut store = Store::open(&config.storage, settings, cx.disk())?;
         let mut replica = Self {
             id: cx.node(),
             // What was not durable may have reached others, so its numbers are taken.
@@ -64,6 +67,7 @@ impl NodeRole<Node> for Replica {
             buffer: Buffer::new(),
             neighbours: Neighbours::new(),
             claims: Claims::default(),
+            eviction: Eviction::boot(config, &mut store, cx)?,
             editing: Editing::default(),
             conflicts: VecDeque::new(),
             conflict_count: 0,
@@ -79,6 +83,9 @@ impl NodeRole<Node> for Replica {
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
+        if let Some(eviction) = &mut self.eviction {
+            eviction.hear(from, cx.clock());
+        }
         match message {
             Message::Request(asked) => self.on_asked(&asked, cx),
             Message::Changes { changes, has_more } => {
@@ -90,10 +97,7 @@ impl NodeRole<Node> for Replica {
             Message::Verdict { number, is_granted } => {
                 self.on_verdict(from, (number, is_granted), cx)
             }
-            Message::Release { number } => {
-                self.release(from, number);
-                Ok(())
-            }
+            Message::Release { number } => self.release(from, number, cx),
             Message::Submit { key, submission } => self.on_submission(&key, &submission, cx),
             Message::Done { .. } | Message::Failed { .. } => {
                 unreachable!("{from} sends a replica {message:?}")
@@ -106,7 +110,8 @@ impl NodeRole<Node> for Replica {
             Timer::Report => {
                 // Some may have waited for this replica's clock.
                 let applied = self.apply_buffered(cx)?;
-                self.spread(&applied, cx);
+                self.spread(&applied, cx)?;
+                self.watch_leaders(cx)?;
                 self.report(false, cx)?;
                 self.submit_again(cx)?;
             }
@@ -344,8 +349,7 @@ impl Replica {
             path: Arc::from([self.id]),
         };
         self.apply(&sent, cx)?;
-        self.spread(&[sent], cx);
-        Ok(())
+        self.spread(&[sent], cx)
     }
 
     pub(super) fn tell_conflict(&mut self, key: Bytes, conflict: Conflict, cx: &mut Cx<'_>) {

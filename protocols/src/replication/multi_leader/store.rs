@@ -48,6 +48,8 @@ pub(super) struct Store {
     /// Each with the position that it waits for.
     receipts: Receipts<(Lsn, Receipt)>,
     written: Lsn,
+    /// What `written` was at the last blocking [`sync`](Self::sync).
+    synced: Option<Lsn>,
     /// Keys whose records may not be durable yet, and the position of each record's write.
     unsynced: BTreeMap<Bytes, Lsn>,
     pub(super) requests: Requests,
@@ -118,6 +120,7 @@ impl Store {
             settings: Arc::clone(settings),
             receipts: Receipts::default(),
             written: Lsn::default(),
+            synced: None,
             unsynced: BTreeMap::new(),
             requests: Requests::default(),
             log: Vector::new(),
@@ -174,7 +177,7 @@ impl Store {
         Ok(store)
     }
 
-    fn rows(&mut self, disk: &mut dyn Disk) -> Result<Vec<Row>, EngineError> {
+    pub(super) fn rows(&mut self, disk: &mut dyn Disk) -> Result<Vec<Row>, EngineError> {
         let mut rows = Vec::new();
         let (all, forward) = (Bounds::default(), ScanDirection::Forward);
         self.engine
@@ -263,7 +266,7 @@ impl Store {
     }
 
     /// Writes rows as one batch, together with the request that they apply.
-    fn write(
+    pub(super) fn write(
         &mut self,
         disk: &mut dyn Disk,
         mut rows: Vec<storage::Change>,
@@ -276,6 +279,15 @@ impl Store {
             {
                 self.unsynced.insert(stored.slice_ref(key), self.written);
             }
+        }
+        Ok(())
+    }
+
+    /// Waits until everything written so far is durable.
+    pub(super) fn sync(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
+        if self.synced != Some(self.written) {
+            self.engine.sync(disk)?;
+            self.synced = Some(self.written);
         }
         Ok(())
     }

@@ -62,6 +62,8 @@ pub struct Rewiring {
 pub struct Topology {
     /// Since when each graph holds, the first one since the beginning.
     stages: Vec<(Span, Links)>,
+    /// How long a leader may be silent before the others continue without it; `None`: they never do.
+    pub(super) evict_after: Option<Span>,
 }
 
 type Links = DiGraph<(), ()>;
@@ -137,7 +139,10 @@ impl Topology {
             set_link(&mut links, change.between, change.is_added);
             stages.push((change.at, links));
         }
-        Self { stages }
+        Self {
+            stages,
+            evict_after: None,
+        }
     }
 
     /// The links at a time.
@@ -183,9 +188,7 @@ impl PartialEq for Topology {
             edges.sort_unstable();
             (*since, edges)
         };
-        self.stages
-            .iter()
-            .map(edges)
-            .eq(other.stages.iter().map(edges))
+        let (own, others) = (self.stages.iter(), other.stages.iter());
+        self.evict_after == other.evict_after && own.map(edges).eq(others.map(edges))
     }
 }

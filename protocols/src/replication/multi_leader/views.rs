@@ -47,7 +47,7 @@ impl Replica {
 impl Inspect for Replica {
     fn status(&self) -> Status {
         let doing = match (self.buffer.len() as u64, self.claims.open_count() as u64) {
-            (0, 0) => String::new(),
+            (0, 0) => self.eviction_status().unwrap_or_default(),
             (0, claims) => format!("asks the other leaders about {}", amount(claims, "write")),
             (waiting, _) => format!("holds {} back", amount(waiting, "change")),
         };
@@ -70,6 +70,9 @@ impl Inspect for Replica {
         // What waits in the buffer is applied at its leader, which holds more then; or the leader has lost it, and it waits for ever.
         if self.claims.open_count() > 0 {
             return Rest::Busy("asks other leaders");
+        }
+        if self.eviction_status().is_some() {
+            return Rest::Busy("waits for evicted leaders to rejoin");
         }
         if !self.editing.waiting.is_empty() {
             return Rest::Busy("waits for the first leader");

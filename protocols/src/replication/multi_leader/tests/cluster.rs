@@ -4,7 +4,7 @@ use std::ops::{Deref, DerefMut};
 
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, RequestId, Span};
 
-use super::super::{Node, Settings};
+use super::super::{Node, Nodes, Settings};
 use crate::kv::{Operation, Reply, Request};
 use crate::replication::test_cluster::TestCluster;
 pub(super) use crate::replication::test_cluster::{delete, get, put, texts};
@@ -36,6 +36,15 @@ impl Cluster {
 
     pub(super) fn with(settings: Settings, engine: EngineKind, crash: CrashPolicy) -> Self {
         let nodes = settings.clone().nodes();
+        Self::of(settings, &nodes, engine, crash)
+    }
+
+    pub(super) fn of(
+        settings: Settings,
+        nodes: &Nodes,
+        engine: EngineKind,
+        crash: CrashPolicy,
+    ) -> Self {
         let replicas = settings.sites.iter().map(|_| nodes.replica(engine));
         let clients = settings.sites.iter().zip(0..);
         let clients = clients.map(|(site, number)| nodes.client(*site, number));

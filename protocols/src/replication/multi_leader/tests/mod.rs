@@ -1,6 +1,7 @@
 mod catching_up;
 mod cluster;
 mod conflicts;
+mod eviction;
 mod growth;
 mod handlers;
 mod order;
