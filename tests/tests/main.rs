@@ -21,6 +21,7 @@ mod released;
 mod replication_planted;
 mod routing;
 mod shrink;
+mod shrink_tables;
 mod storage;
 mod storage_planted;
 mod swarm;

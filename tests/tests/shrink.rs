@@ -155,7 +155,7 @@ fn a_stale_read_is_explained_by_the_change_that_was_still_in_flight() {
     for said in [
         "append 1 from leader to follower",
         "was still in flight",
-        "read at the leader",
+        "if the read goes to the leader",
     ] {
         assert!(text.contains(said), "{said}\n{text}\n{}", small.to_toml());
     }

@@ -1,4 +1,5 @@
-//! Search: what to look for among runs, and what to make of what was found.
+//! Searches that explain a violation: [`shrink`] finds a smaller run that shows it, and [`why`] finds its cause.
 
 pub mod shrink;
+mod timed;
 pub mod why;

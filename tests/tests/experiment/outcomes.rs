@@ -1,10 +1,10 @@
 //! Saving, comparing and hosting branches.
 
-use seedbed_scenarios::experiment::{Change, compare};
-use seedbed_scenarios::search::shrink::{Lab, OneByOne, ShrinkError, shrink};
+use seedbed_scenarios::experiment::{Change, Variant, compare};
+use seedbed_scenarios::search::shrink::{Lab, OneByOne, shrink};
 use seedbed_scenarios::search::why;
-use seedbed_scenarios::session;
 use seedbed_scenarios::session::host::{Host, Hosted, Staged, stage};
+use seedbed_scenarios::session::{self, Keep};
 use seedbed_scenarios::view::{PairView, Trend};
 use seedbed_sim::{Instant, Seed};
 
@@ -122,7 +122,7 @@ fn a_comparison_finds_an_added_operation_and_a_changed_value() {
 }
 
 #[test]
-fn shrinking_drops_a_needless_change_and_refuses_a_necessary_one() {
+fn shrinking_drops_a_needless_change_and_keeps_a_necessary_one() {
     let shrunk = |branch: Branch| {
         let open = |scenario, seed, keep| session::open("", scenario, seed, keep);
         let lab = Lab::new(&open, &OneByOne);
@@ -144,10 +144,18 @@ fn shrinking_drops_a_needless_change_and_refuses_a_necessary_one() {
         "link.leader.follower-1.delay=90ms",
         "link.leader.follower-2.delay=90ms",
     ]);
-    assert!(matches!(
-        shrunk(fast.change(&slow)),
-        Err(ShrinkError::NeedsTimedChange(_))
-    ));
+    let necessary = shrunk(fast.change(&slow)).unwrap();
+    let text = necessary.to_toml();
+    assert_eq!(necessary.scenario.changes.len(), 1, "{text}");
+    assert!(
+        necessary.reasons.iter().any(|it| it.about == "change 1"),
+        "{text}"
+    );
+    let mut run = Variant::parse("small.toml", &text)
+        .unwrap()
+        .open(Seed(1), Keep::Digest);
+    run.run_to_end();
+    assert!(run.outcome().expectations_hold(), "{text}");
 }
 
 #[test]

@@ -407,7 +407,7 @@ fn a_shrunk_run_is_a_file_that_shows_it_again() {
     let bench = Bench::new();
     let shrink = ["shrink", "lag/generated-load", "--seed", "1"];
     let told = bench.prints(&[&shrink[..], &["--out", "small.toml"]].concat());
-    assert!(told.contains("and it vanishes."), "{told}");
+    assert!(told.contains("The violation disappears if"), "{told}");
     let (report, status) = bench.report("small.toml");
     assert_eq!(status, 0);
     assert_eq!(

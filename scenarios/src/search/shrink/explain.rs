@@ -10,16 +10,18 @@ use super::lab::Goal;
 use super::settings::unusual;
 use crate::checkers::story::{quote_or_nothing, shorten};
 use crate::file::Part;
-use crate::file::model::{Routing, Scenario, Step, When};
+use crate::file::model::{ChangeAction, Routing, Scenario, Step, When};
 use crate::history::{Function, Operation};
 use crate::report::VerdictReport;
+use crate::search::timed::{self, TimedSetting};
+use crate::session::changes::{describe_assignments, describe_interception};
 use crate::session::{Keep, NodeLabels};
 use crate::view::Window;
 
 /// Something without which the check holds.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct Reason {
-    /// What it is about: `step 2`, `fault 1`, `message 1`, `link 1`, all counted from 1; `node follower-1`; `setting reads`.
+    /// What it is about: `step 2`, `fault 1`, `message 1`, `link 1`, `switchover 1`, `change 1`, all counted from 1; `node follower-1`; `setting reads`.
     pub about: String,
     /// In a sentence or two.
     pub text: String,
@@ -56,6 +58,7 @@ pub(super) fn explain(
     reasons.extend(told.of_the_design());
     reasons.extend(told.of_messages());
     reasons.extend(told.of_faults());
+    reasons.extend(told.of_planned_events());
     reasons.extend(told.of_links());
     reasons.extend(told.of_nodes());
     reasons.extend(told.of_other_steps());
@@ -123,7 +126,7 @@ impl Told<'_> {
         let mut ways = Vec::new();
         let in_flight = self.what_was_in_flight(culprit);
         if in_flight.is_some() {
-            ways.push("deliver it before".to_owned());
+            ways.push("if that message arrives before the read".to_owned());
         }
         ways.extend(self.read_elsewhere(step));
         ways.extend(self.read_later(step));
@@ -132,10 +135,8 @@ impl Told<'_> {
         }
         let missed = self.missed(culprit);
         let because = in_flight.map_or(String::new(), |what| format!(" because {what}"));
-        let mut ways = ways.join(", or ");
-        ways[..1].make_ascii_uppercase();
-        let read = self.read_in_words(culprit);
-        let text = format!("The {read} missed {missed}{because}. {ways}, and it vanishes.");
+        let (read, ways) = (self.read_in_words(culprit), ways.join(", or "));
+        let text = format!("The {read} missed {missed}{because}. The violation disappears {ways}.");
         Some(Reason {
             about: format!("step {}", step + 1),
             text,
@@ -158,7 +159,7 @@ impl Told<'_> {
                 format!("the write of {}", quote_or_nothing(Some(value)))
             }
             Some(Function::Delete) => "the delete".to_owned(),
-            _ => "what was there".to_owned(),
+            _ => "the current value".to_owned(),
         }
     }
 
@@ -221,9 +222,9 @@ impl Told<'_> {
         let has_one_leader = self.scenario.cluster.protocol.family().numbered_name(0) == "leader";
         self.holds(&at_leader)
             .then(|| match at_leader.steps[step].replica {
-                _ if has_one_leader => "read at the leader".to_owned(),
-                Some(replica) => format!("read at {}", self.name(replica)),
-                None => "let the client choose the replica".to_owned(),
+                _ if has_one_leader => "if the read goes to the leader".to_owned(),
+                Some(replica) => format!("if the read goes to {}", self.name(replica)),
+                None => "if the client chooses the replica".to_owned(),
             })
     }
 
@@ -236,7 +237,7 @@ impl Told<'_> {
             later.steps[step].when = When::At(at + shift);
             later.duration = later.duration.max(at + shift + Span::from_millis(1));
             if self.holds(&later) {
-                return Some(format!("read {shift} later"));
+                return Some(format!("if the read begins {shift} later"));
             }
         }
         None
@@ -325,6 +326,57 @@ impl Told<'_> {
             }
         }
         None
+    }
+
+    /// Switchovers, timed changes and timed settings.
+    fn of_planned_events(&self) -> Vec<Reason> {
+        let scenario = self.scenario;
+        let mut reasons = Vec::new();
+        let mut test = |about: String, what: String, without: Scenario| {
+            if self.holds(&without) {
+                reasons.push(Reason {
+                    about,
+                    text: format!("Without {what}, {} would hold.", self.goal.asked.label()),
+                    part: None,
+                });
+            }
+        };
+        for index in 0..scenario.switchovers.len() {
+            let mut without = scenario.clone();
+            let switchover = without.switchovers.remove(index);
+            let what = format!(
+                "the switchover to {} at {}",
+                self.name(switchover.to),
+                switchover.at
+            );
+            test(format!("switchover {}", index + 1), what, without);
+        }
+        for (index, change) in scenario.changes.iter().enumerate() {
+            let what = match &change.action {
+                ChangeAction::Set { assignments, .. } => describe_assignments(assignments),
+                ChangeAction::Message(message, action) => {
+                    describe_interception(scenario, message, *action)
+                }
+                ChangeAction::Lift(_) => continue,
+            };
+            let mut without = scenario.clone();
+            without.changes.remove(index);
+            test(
+                format!("change {}", index + 1),
+                format!("\"{what}\" at {}", change.at),
+                without,
+            );
+        }
+        for (index, setting) in TimedSetting::all(scenario).iter().enumerate() {
+            if let Some(without) = timed::without(scenario, index) {
+                test(
+                    format!("setting {}", setting.list),
+                    setting.to_string(),
+                    without,
+                );
+            }
+        }
+        reasons
     }
 
     fn of_links(&self) -> Vec<Reason> {

@@ -9,7 +9,9 @@ use seedbed_sim::{
 use super::lab::Goal;
 use super::{ShrinkError, Size, size, verdict_of};
 use super::{jumps, messages};
-use crate::file::model::{Guard, Guarded, RequestLevel, Routing, Scenario, Step, TimedFault, When};
+use crate::file::model::{
+    ChangeAction, Guard, Guarded, RequestLevel, Routing, Scenario, Step, TimedFault, When,
+};
 use crate::history::{Function, Operation};
 use crate::session::{Keep, Session};
 use crate::view::Window;
@@ -32,14 +34,18 @@ pub(super) fn write_down(
     let mut run = goal
         .lab
         .run_unless_ended(scenario, goal.seed, Keep::Messages)?;
-    let written = steps_and_faults(scenario, run.as_mut(), goal);
+    let mut written = steps_and_faults(scenario, run.as_mut(), goal);
     let before = size(&written.scenario);
-    let found = jumps::first_that_falls(&written, goal);
-    let found = found.ok_or_else(|| match goal.is_over() {
-        true => ShrinkError::Ended,
-        false if !scenario.changes.is_empty() => ShrinkError::NeedsTimedChange(goal.asked.label()),
-        false => ShrinkError::NotWrittenDown(goal.asked.label()),
-    })?;
+    // Steps that name their replicas make many timed changes unnecessary, and some changes do not apply to the new file.
+    let changes = std::mem::take(&mut written.scenario.changes);
+    let mut found = jumps::first_that_falls(&written, goal);
+    let mut error = ShrinkError::NotWrittenDown(goal.asked.label());
+    if found.is_none() && !changes.is_empty() {
+        written.scenario.changes = changes;
+        found = jumps::first_that_falls(&written, goal);
+        error = ShrinkError::NeedsTimedChange(goal.asked.label());
+    }
+    let found = found.ok_or_else(|| goal.failure(error))?;
     if is_calm(&found) {
         return Ok((found, before));
     }
@@ -55,8 +61,10 @@ fn steps_and_faults(scenario: &Scenario, run: &mut dyn Session, goal: &Goal<'_>)
     written.loads.clear();
     // What they drew is among the faults of the run.
     written.nemeses.clear();
-    // So are the ends of lifted faults. Other changes refer to nodes and times that shrinking removes.
-    written.changes.clear();
+    // So are the ends of lifted faults.
+    written
+        .changes
+        .retain(|it| !matches!(it.action, ChangeAction::Lift(_)));
     written.clients.iter_mut().for_each(|it| it.load = None);
     written.steps = operations
         .iter()

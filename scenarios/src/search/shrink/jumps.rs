@@ -21,6 +21,7 @@ use super::explicit::{Written, calmed};
 use super::lab::Goal;
 use super::times::{closer, moment_of};
 use crate::file::model::{Scenario, Step, When};
+use crate::search::timed::{self, TimedSetting};
 
 /// Parts with as many steps are tried with less time between them.
 const SMALL: usize = 200;
@@ -173,7 +174,7 @@ fn by_distance(written: &Written, count: usize) -> Vec<usize> {
     all
 }
 
-/// Ends the scenario soon after its last operation began; faults that begin later never do.
+/// Ends the scenario soon after its last operation began; whatever was planned for later is dropped.
 fn cut_after_the_last_step(scenario: &mut Scenario) {
     let moments = scenario.steps.iter().filter_map(|step| match step.when {
         When::At(at) => Some(at),
@@ -183,7 +184,16 @@ fn cut_after_the_last_step(scenario: &mut Scenario) {
     if end >= scenario.duration {
         return;
     }
+    let mut settings = TimedSetting::all(scenario);
+    if settings.iter().any(|it| it.at() >= end) {
+        settings.retain(|it| it.at() < end);
+        if timed::replace(scenario, &settings).is_none() {
+            return;
+        }
+    }
     scenario.duration = end;
+    scenario.switchovers.retain(|it| it.at < end);
+    scenario.changes.retain(|it| it.at < end);
     scenario.faults.retain(|timed| timed.at < end);
     for timed in &mut scenario.faults {
         timed.until = timed.until.filter(|until| *until < end);

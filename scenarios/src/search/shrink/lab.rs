@@ -1,17 +1,18 @@
 //! Running candidates.
 
+use std::borrow::Cow;
 use std::cell::Cell;
 
 use seedbed_sim::{NodeId, Seed, Span};
 
-use super::{ShrinkError, Size, size, verdict_of};
+use super::{ShrinkError, Size, files, size, verdict_of};
 use crate::checkers::{self, JudgeKind, Terms};
 use crate::file::model::{Client, Routing, Scenario, Step, When};
 use crate::history::Function;
 use crate::report::Report;
 use crate::session::evidence::Evidence;
 use crate::session::{Keep, Session};
-use crate::view::Window;
+use crate::view::{IncidentKind, Window};
 
 /// Opens a run of a scenario.
 pub type Open<'a> = &'a (dyn Fn(Scenario, Seed, Keep) -> Box<dyn Session> + Sync);
@@ -116,16 +117,17 @@ impl<'a> Lab<'a> {
         self.runs.set(self.runs.get() + more as u64);
     }
 
-    /// A run at its end.
+    /// A run of a candidate that has passed, at its end.
     pub(super) fn run(&self, scenario: &Scenario, seed: Seed, keep: Keep) -> Box<dyn Session> {
         self.count(1);
         self.watch.runs();
-        let mut run = (self.open)(scenario.clone(), seed, keep);
+        let scenario = files::runnable(scenario).map_or_else(|| scenario.clone(), Cow::into_owned);
+        let mut run = (self.open)(scenario, seed, keep);
         run.run_to_end();
         run
     }
 
-    /// The same for a run that may be long, so that the watcher can end it.
+    /// A run of the original scenario, at its end. It may be long, so the watcher can end it.
     pub(super) fn run_unless_ended(
         &self,
         scenario: &Scenario,
@@ -150,8 +152,29 @@ pub(super) struct Goal<'a> {
     pub(super) lab: &'a Lab<'a>,
     pub(super) seed: Seed,
     pub(super) asked: Asked,
+    pub(super) requirements: Requirements,
     /// A candidate is given up after so many steps.
     pub(super) steps_max: u64,
+}
+
+/// What a candidate needs besides the violation. If no first candidate meets both requirements, they are relaxed one at a time.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Requirements {
+    /// Its file is valid and violates the check too. If this is relaxed, for example because the run has more operations than a file
+    /// can hold, only the result is tested.
+    pub(super) is_file: bool,
+    /// It has an incident of this kind. A check that runs online has none here, because it rejects only one kind of result.
+    pub(super) kind: Option<IncidentKind>,
+}
+
+impl Requirements {
+    pub(super) fn relaxed(self) -> Option<Self> {
+        let is_file = self.kind.is_some() && self.is_file;
+        (self.kind.is_some() || self.is_file).then_some(Self {
+            is_file,
+            kind: None,
+        })
+    }
 }
 
 /// A check, on the terms on which it is asked for.
@@ -165,6 +188,13 @@ impl Asked {
     /// As reports call it.
     pub(super) fn label(&self) -> String {
         self.terms.label(self.check)
+    }
+
+    /// The kinds of the incidents that violate it, in a finished run that kept everything.
+    pub(super) fn incident_kinds(&self, run: &dyn Session) -> Vec<IncidentKind> {
+        let (label, incidents) = (self.label(), run.incidents());
+        let own = incidents.iter().filter(|it| it.guarantees.contains(&label));
+        own.map(|it| it.kind).collect()
     }
 
     /// Whether it goes along with a run.
@@ -181,6 +211,7 @@ impl<'a> Goal<'a> {
             runs: self.lab.runs(),
             seed: self.seed,
             asked: self.asked,
+            requirements: self.requirements,
             steps_max: self.steps_max,
         }
     }
@@ -190,7 +221,22 @@ impl<'a> Goal<'a> {
         self.lab.watch.is_enough_after(self.lab.runs())
     }
 
-    /// Whether a candidate violates the check.
+    /// `error`, unless the search failed because it was ended.
+    pub(super) fn failure(&self, error: ShrinkError) -> ShrinkError {
+        if self.is_over() {
+            ShrinkError::Ended
+        } else {
+            error
+        }
+    }
+
+    /// Whether a candidate violates the check and meets the requirements.
+    pub(super) fn passes(&self, scenario: &Scenario) -> bool {
+        self.lab.count(1);
+        self.trial().passes(scenario, false)
+    }
+
+    /// Whether a scenario violates the check.
     pub(super) fn is_violated(&self, scenario: &Scenario) -> bool {
         self.lab.count(1);
         self.trial().violates(scenario, self.seed) == Some(true)
@@ -214,7 +260,7 @@ impl<'a> Goal<'a> {
         self.trial().violates_by_all_seeds(scenario)
     }
 
-    /// The first of some candidates that violates the check, as `sturdily` as that.
+    /// The first of some candidates that passes; if `sturdily`, also at other seeds and beside another client.
     pub(super) fn first(&self, candidates: &[Scenario], sturdily: bool) -> Option<Scenario> {
         let found = self.first_of(
             candidates.len(),
@@ -237,10 +283,7 @@ impl<'a> Goal<'a> {
                 runs: trial.runs + index as u64 + 1,
                 ..trial
             };
-            match sturdily {
-                true => trial.violates_sturdily(&make(index)),
-                false => trial.violates(&make(index), trial.seed) == Some(true),
-            }
+            trial.passes(&make(index), sturdily)
         };
         let found = self.lab.hands.first(count, &test);
         self.lab.count(found.map_or(count, |index| index + 1));
@@ -261,17 +304,49 @@ struct Trial<'a> {
     watch: &'a dyn Watch,
     seed: Seed,
     asked: Asked,
+    requirements: Requirements,
     steps_max: u64,
 }
 
 impl Trial<'_> {
+    /// Most candidates do not violate the check, so the requirements are tested last.
+    fn passes(&self, scenario: &Scenario, sturdily: bool) -> bool {
+        let violates = |it: &Scenario| self.violates(it, self.seed) == Some(true);
+        let is_violated = if sturdily {
+            self.violates_sturdily(scenario)
+        } else {
+            violates(scenario)
+        };
+        let Requirements { is_file, kind } = self.requirements;
+        is_violated
+            && (!is_file
+                || files::reread(scenario).is_some_and(|it| it == *scenario || violates(&it)))
+            && kind.is_none_or(|kind| self.has_incident(scenario, kind))
+    }
+
+    fn has_incident(&self, scenario: &Scenario, kind: IncidentKind) -> bool {
+        self.open(scenario, self.seed, Keep::Everything)
+            .is_some_and(|mut run| {
+                self.advance(run.as_mut(), &|_| false).is_some()
+                    && self.asked.incident_kinds(run.as_ref()).contains(&kind)
+            })
+    }
+
+    fn open(&self, scenario: &Scenario, seed: Seed, keep: Keep) -> Option<Box<dyn Session>> {
+        Some((self.open)(
+            files::runnable(scenario)?.into_owned(),
+            seed,
+            keep,
+        ))
+    }
+
     /// Whether a candidate violates the check; `None` if it was ended or given up before that was known.
     fn violates(&self, scenario: &Scenario, seed: Seed) -> Option<bool> {
         if self.watch.is_enough_after(self.runs) {
             return None;
         }
         self.watch.runs();
-        let mut run = (self.open)(scenario.clone(), seed, Keep::Digest);
+        let mut run = self.open(scenario, seed, Keep::Digest)?;
         let falls = |run: &dyn Session| {
             let outcome = run.outcome();
             verdict_of(&outcome, &self.asked.label()).holds == Some(false)

@@ -49,7 +49,7 @@ pub(super) fn spell_out(drawn: &Scenario, calm: &Scenario, goal: &Goal<'_>) -> O
     let lines = fewest(lines, goal, false, &of_lines);
     let left: Vec<ScheduledMessage> = of_lines(&lines).messages;
     let left = fewest(left, goal, false, &|messages| with(messages.to_vec()));
-    Some(with(left))
+    Some(with(left)).filter(|it| goal.passes(it))
 }
 
 fn line(name: &MessageName) -> (NodeId, NodeId, seedbed_sim::Kind) {
@@ -102,7 +102,7 @@ fn renamed(
             scheduled.message = name;
         }
     }
-    if goal.is_violated(&other) {
+    if goal.passes(&other) {
         other
     } else {
         scenario.clone()

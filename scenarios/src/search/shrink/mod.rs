@@ -24,14 +24,16 @@
 //! # Invariants
 //!
 //! 1. Every candidate is judged by running it. What is returned violates the check that was asked for, and every reason that
-//!    is given was seen in a run of its own.
-//! 2. The result is *1-minimal*: no single step, fault, message, link, replica or client can be left out of it, unless somebody
-//!    [ended](Watch::is_enough) the search.
+//!    is given was seen in a run of its own. A candidate must also be a valid file that shows the violation when it is read again.
+//! 2. The result is *1-minimal*: no single step, fault, message, link, switchover, timed change, timed setting, replica or client can
+//!    be left out of it, unless somebody [ended](Watch::is_enough) the search.
 //! 3. No drawn number is left in it that matters: it violates the check under other seeds too, and with a client more that
 //!    does something else. (Where no such scenario is found, what is returned says so: [`Shrunk::is_sturdy`].)
 //! 4. The result is the same whatever runs the candidates, and however many at once: of those that are tried, the first in
 //!    their order that keeps the verdict is taken.
 //! 5. The [`design`] that was asked about stays: what decides what the cluster promises is in the result as it was.
+//! 6. The kind of incident stays. `durability`, for example, is violated by a lost write, an undone delete or a doubled addition,
+//!    and one of these must not shrink to another. [`Requirements`] has the exceptions.
 //!
 //! Delta debugging is Zeller and Hildebrandt's *ddmin* (Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2),
 //! 2002). What hypothesis and QuickCheck shrink is the input of a generator; here it is a timeline, in which the fate of a
@@ -46,6 +48,7 @@
 mod design;
 mod explain;
 mod explicit;
+mod files;
 mod jumps;
 mod lab;
 mod messages;
@@ -61,6 +64,8 @@ use crate::checkers::{self, Terms};
 use crate::file::model::{Expectation, ExpectedVerdict, Scenario};
 use crate::report::{Report, VerdictReport};
 use crate::session::Keep;
+use crate::view::IncidentKind;
+use crate::visible;
 
 pub use explain::Reason;
 pub use lab::{Hands, Lab, OneByOne, Open, Watch};
@@ -68,7 +73,11 @@ pub use tell::ShrunkJson;
 
 pub(super) use design::others as other_designs;
 pub(super) use explain::delivered_at_once;
-use lab::Asked;
+use lab::{Asked, Goal, Requirements};
+pub(super) use tell::counted;
+
+/// The kind of incident is looked up only in a run of at most this many steps, because that needs its whole trace.
+const TRACED_STEPS_MAX: u64 = 200_000;
 
 /// What a scenario has of everything, for saying how much smaller it has become.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, serde::Serialize)]
@@ -109,6 +118,8 @@ pub struct Shrunk {
     /// Whether nothing can be left out of it. It is not the least yet where somebody [ended](Watch::is_enough) the search; then it
     /// may be under this seed alone that it violates the check, and few reasons are known.
     pub is_least: bool,
+    /// The kind of incident in the original run, if the result has none of that kind.
+    lost_kind: Option<IncidentKind>,
     name: String,
     seed: Seed,
 }
@@ -134,10 +145,10 @@ pub enum ShrinkError {
          file can't express"
     )]
     NotWrittenDown(String),
-    /// The violation depends on a `[[change]]`, which shrinking cannot keep.
+    /// The violation depends on a `[[change]]` that does not apply to the rewritten file, such as one that edits a load.
     #[error(
-        "the run violates {0}, but not without its `[[change]]` tables, which cannot be shrunk; apply settings from the \
-         start, and use `[[message]]` for the fates of messages"
+        "the run violates {0}, but not without its `[[change]]` tables, which do not apply once the run is written down step \
+         by step; apply settings from the start, and use `[[message]]` for the fates of messages"
     )]
     NeedsTimedChange(String),
 }
@@ -184,9 +195,9 @@ pub fn shrink(
             });
         }
     }
-    let (report, steps_max) = {
+    let (report, steps) = {
         let run = lab.run_unless_ended(&scenario, seed, Keep::Digest)?;
-        (run.outcome(), lab::steps_max(run.position()))
+        (run.outcome(), run.position())
     };
     let asked = choose(&scenario, &report, keep)?;
     // Nothing else needs to be judged from here on.
@@ -196,16 +207,45 @@ pub fn shrink(
         terms: asked.terms,
         verdict: ExpectedVerdict::Violated,
     }];
-    let goal = lab::Goal {
+    retitle(&mut scenario, name, seed, asked);
+    let kind = if asked.is_online() || steps > TRACED_STEPS_MAX {
+        None
+    } else {
+        let run = lab.run_unless_ended(&scenario, seed, Keep::Everything)?;
+        asked.incident_kinds(run.as_ref()).first().copied()
+    };
+    let is_file = files::is_expressible(&scenario);
+    let mut goal = Goal {
         lab,
         seed,
         asked,
-        steps_max,
+        requirements: Requirements { is_file, kind },
+        steps_max: lab::steps_max(steps),
     };
-    let (written, before) = explicit::write_down(&scenario, &goal)?;
+    let (written, before) = loop {
+        match (
+            explicit::write_down(&scenario, &goal),
+            goal.requirements.relaxed(),
+        ) {
+            (Err(error), Some(relaxed)) if error != ShrinkError::Ended => {
+                goal.requirements = relaxed
+            }
+            (result, _) => break result?,
+        }
+    };
     let mut smallest = reduce::to_the_least(&written, &goal);
     let is_least = !goal.is_over();
-    retitle(&mut smallest, name, seed, asked);
+    if is_file {
+        smallest = files::reread(&smallest)
+            .filter(|it| goal.requirements.is_file || goal.is_violated(it))
+            .ok_or_else(|| goal.failure(ShrinkError::NotWrittenDown(asked.label())))?;
+    }
+    let lost_kind = kind.filter(|kind| {
+        goal.requirements.kind.is_none() && {
+            let run = lab.run(&smallest, seed, Keep::Everything);
+            !asked.incident_kinds(run.as_ref()).contains(kind)
+        }
+    });
     let falls_under_any_seed = goal.is_violated_by_all_seeds(&smallest);
     let is_sturdy = goal.is_sturdily_violated(&smallest);
     let report = lab.report(&smallest, seed);
@@ -223,6 +263,7 @@ pub fn shrink(
         falls_under_any_seed,
         is_sturdy,
         is_least,
+        lost_kind,
         name: name.to_owned(),
         seed,
     })
@@ -276,7 +317,7 @@ fn size(scenario: &Scenario) -> Size {
 
 /// What the shrunk scenario is called. What it expects stands in it already.
 fn retitle(scenario: &mut Scenario, name: &str, seed: Seed, asked: Asked) {
-    let label = asked.label();
+    let (label, name) = (asked.label(), visible::line(name));
     scenario.title = format!("{label} is violated: shrunk from {name}, seed {}", seed.0);
     scenario.chapter.clear();
     scenario.teaches.clear();

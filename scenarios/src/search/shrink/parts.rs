@@ -1,4 +1,4 @@
-//! Fewer steps, faults, messages, links and nodes.
+//! Fewer steps, faults, messages, planned events, links and nodes.
 
 use seedbed_sim::{Fault, NodeId};
 
@@ -6,6 +6,7 @@ use super::lab::Goal;
 use super::reduce::fewest;
 use crate::file::model::Scenario;
 use crate::file::{parse, write_without};
+use crate::search::timed::{self, TimedSetting};
 
 /// A scenario with fewer of some of its parts: of those that are of no account by themselves.
 macro_rules! fewer {
@@ -23,15 +24,28 @@ macro_rules! fewer {
     }};
 }
 
-/// Without the steps, faults, messages and links that are of no account.
+/// Without the steps, faults, messages, planned events and links that are of no account.
 pub(super) fn fewer(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
     let scenario = fewer!(scenario, goal, sturdily, faults);
     let scenario = fewer_steps(scenario, goal, sturdily);
     let scenario = fewer!(scenario, goal, sturdily, messages);
     let scenario = fewer!(scenario, goal, sturdily, switchovers);
+    let scenario = fewer!(scenario, goal, sturdily, changes);
+    let scenario = fewer_timed_settings(scenario, goal, sturdily);
     let scenario = fewer!(scenario, goal, sturdily, network.rules);
     // What faults did may have been needed by steps that are gone.
     fewer!(scenario, goal, sturdily, faults)
+}
+
+/// Removes timed settings one at a time, the last first, because an entry may be valid only after an earlier one.
+fn fewer_timed_settings(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
+    let mut least = scenario;
+    for index in (0..TimedSetting::all(&least).len()).rev() {
+        if let Some(smaller) = goal.first(timed::without(&least, index).as_slice(), sturdily) {
+            least = smaller;
+        }
+    }
+    least
 }
 
 /// Without the steps that are of no account.

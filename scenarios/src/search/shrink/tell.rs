@@ -60,6 +60,7 @@ impl Shrunk {
             self.check,
             self.in_numbers()
         ));
+        head.extend(self.different_kind());
         if !self.is_least {
             head.push(NOT_LEAST.to_owned());
         }
@@ -105,6 +106,9 @@ impl Shrunk {
             self.runs,
             self.in_numbers()
         ));
+        if let Some(remark) = self.different_kind() {
+            line(&remark);
+        }
         if !self.is_least {
             line(&format!("{NOT_LEAST} Run it with --seed {}.", self.seed.0));
         } else if !self.falls_under_any_seed {
@@ -137,24 +141,45 @@ impl Shrunk {
         serde_json::to_string(&json).expect("numbers, strings and lists")
     }
 
+    fn different_kind(&self) -> Option<String> {
+        Some(format!(
+            "The {} of the original run could not be kept. This run violates the same check in another way.",
+            self.lost_kind?.title()
+        ))
+    }
+
     fn in_numbers(&self) -> String {
         let (before, after) = (&self.before, &self.after);
-        let mut told = format!(
-            "{} operations became {}",
-            before.operations, after.operations
-        );
+        let mut parts = vec![format!(
+            "{} became {}",
+            counted(before.operations, "operation"),
+            after.operations
+        )];
         if before.faults > 0 {
-            write!(told, ", {} faults {}", before.faults, after.faults).expect("a string");
+            parts.push(format!(
+                "{} became {}",
+                counted(before.faults, "fault"),
+                after.faults
+            ));
         }
-        write!(told, ", {} nodes {}", before.nodes, after.nodes).expect("a string");
+        if after.nodes < before.nodes {
+            parts.push(format!(
+                "{} became {}",
+                counted(before.nodes, "node"),
+                after.nodes
+            ));
+        }
         if after.messages > 0 {
-            write!(
-                told,
-                "; {} messages are scheduled explicitly",
-                after.messages
-            )
-            .expect("a string");
+            parts.push(format!(
+                "and the file schedules {}",
+                counted(after.messages, "message")
+            ));
         }
-        told
+        parts.join(", ")
     }
+}
+
+/// `1 fault`, `2 faults`.
+pub(crate) fn counted(count: u64, noun: &str) -> String {
+    format!("{count} {noun}{}", if count == 1 { "" } else { "s" })
 }

@@ -6,6 +6,7 @@ use seedbed_sim::{Instant, MessageFate, Span};
 
 use super::lab::Goal;
 use crate::file::model::{Scenario, Step, When};
+use crate::search::timed::{self, TimedSetting};
 
 /// When a step begins; steps of a written-down run all say so.
 pub(super) fn moment_of(step: &Step) -> Span {
@@ -123,6 +124,13 @@ pub(super) fn closer(scenario: &Scenario, gap_max: Span) -> Scenario {
 }
 
 fn each_moment(scenario: &mut Scenario, mut change: impl FnMut(&mut Span)) {
+    let mut settings = TimedSetting::all(scenario);
+    for switchover in &mut scenario.switchovers {
+        change(&mut switchover.at);
+    }
+    for timed in &mut scenario.changes {
+        change(&mut timed.at);
+    }
     for step in &mut scenario.steps {
         if let When::At(at) = &mut step.when {
             change(at);
@@ -146,6 +154,14 @@ fn each_moment(scenario: &mut Scenario, mut change: impl FnMut(&mut Span)) {
         }
     }
     change(&mut scenario.duration);
+    let mut has_moved = false;
+    for setting in &mut settings {
+        has_moved |= setting.move_moments(&mut change);
+    }
+    if has_moved {
+        // If they cannot move, the candidate is tested with their old times.
+        timed::replace(scenario, &settings);
+    }
 }
 
 #[cfg(test)]

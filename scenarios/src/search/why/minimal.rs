@@ -5,7 +5,7 @@ use seedbed_sim::Seed;
 use super::Progress;
 use super::narrative::plain;
 use crate::experiment::Variant;
-use crate::search::shrink::{Lab, OneByOne, ShrinkError, Shrunk, Size, Watch, shrink};
+use crate::search::shrink::{Lab, OneByOne, ShrinkError, Shrunk, Size, Watch, counted, shrink};
 use crate::session::{self, Session, checker_name};
 use crate::view::{ExplanationView, IncidentKind, IncidentView};
 
@@ -111,7 +111,7 @@ fn describe(shrunk: &Shrunk) -> Vec<String> {
             .verdict
             .story
             .iter()
-            .map(|line| line.trim().replacen(" ms  ", " ms: ", 1)),
+            .map(|line| with_colon(line.trim())),
     );
     lines.extend(
         shrunk
@@ -126,13 +126,20 @@ fn describe(shrunk: &Shrunk) -> Vec<String> {
     lines
 }
 
+/// Replaces the gap between a line's time and its event with a colon.
+fn with_colon(line: &str) -> String {
+    if line.starts_with(|it: char| it.is_ascii_digit()) {
+        line.replacen("  ", ": ", 1)
+    } else {
+        line.to_owned()
+    }
+}
+
 fn size(size: Size) -> String {
-    let count =
-        |count: u64, noun: &str| format!("{count} {noun}{}", if count == 1 { "" } else { "s" });
     format!(
         "{}, {} and {}",
-        count(size.operations, "operation"),
-        count(size.faults, "fault"),
-        count(size.nodes, "node")
+        counted(size.operations, "operation"),
+        counted(size.faults, "fault"),
+        counted(size.nodes, "node")
     )
 }

@@ -1,0 +1,130 @@
+//! Timed settings: the entries of a list in `[cluster]` that have an `at`, such as a join or a restore.
+//!
+//! They are events of the run, like faults, but each protocol has its own types for them. This module reads and changes them in
+//! their written form, so a protocol's new list needs no code here. Every duration in such an entry is taken for a moment of the run.
+
+use std::fmt;
+
+use seedbed_sim::{NetworkSpec, Span};
+use toml_edit::{DocumentMut, InlineTable, Value};
+
+use crate::file::duration::parse_nanos;
+use crate::file::model::Scenario;
+use crate::file::write::text;
+use crate::file::{parse, write};
+
+/// One entry, which prints as in a file.
+#[derive(Clone, Debug)]
+pub(super) struct TimedSetting {
+    /// The name of its list: `membership`.
+    pub(super) list: String,
+    entry: InlineTable,
+}
+
+impl TimedSetting {
+    /// The timed settings of a scenario, in the order of its file.
+    pub(super) fn all(scenario: &Scenario) -> Vec<Self> {
+        let Some(mut document) = cluster_file(scenario) else {
+            return Vec::new();
+        };
+        let mut all = Vec::new();
+        for (list, entries) in lists(&mut document) {
+            all.extend(entries.iter().filter_map(timed_entry).map(|entry| Self {
+                list: list.clone(),
+                entry: entry.clone(),
+            }));
+        }
+        all
+    }
+
+    /// When it takes effect.
+    pub(super) fn at(&self) -> Span {
+        self.entry.get("at").and_then(moment).unwrap_or_default()
+    }
+
+    /// What it does, in the style of a fault: `join replica-4`.
+    pub(super) fn action(&self) -> String {
+        let fields = self.entry.iter().filter(|(name, _)| *name != "at");
+        let words: Vec<String> = fields
+            .map(|(name, value)| format!("{name} {}", value.to_string().trim().replace('"', "")))
+            .collect();
+        words.join(", ")
+    }
+
+    /// Applies `change` to each of its moments. Returns whether any moved.
+    pub(super) fn move_moments(&mut self, change: &mut dyn FnMut(&mut Span)) -> bool {
+        let mut has_moved = false;
+        for (_, value) in self.entry.iter_mut() {
+            let Some(before) = moment(value) else {
+                continue;
+            };
+            let mut after = before;
+            change(&mut after);
+            if after != before {
+                *value = text::duration(after).trim_matches('"').into();
+                has_moved = true;
+            }
+        }
+        has_moved
+    }
+}
+
+impl fmt::Display for TimedSetting {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        let (list, at) = (&self.list, self.at());
+        write!(f, "the `{list}` entry at {at} ({})", self.action())
+    }
+}
+
+/// Replaces the timed settings of a scenario. If a file could not contain the new ones, it changes nothing and returns `None`.
+pub(super) fn replace(scenario: &mut Scenario, settings: &[TimedSetting]) -> Option<()> {
+    let mut document = cluster_file(scenario)?;
+    for (list, entries) in lists(&mut document) {
+        entries.retain(|it| timed_entry(it).is_none());
+        let own = settings.iter().filter(|it| it.list == list);
+        entries.extend(own.map(|it| it.entry.clone()));
+    }
+    let changed = parse("", &document.to_string()).ok()?;
+    scenario.cluster.protocol = changed.cluster.protocol;
+    Some(())
+}
+
+/// The scenario without the timed setting of this index; `None` if the others need it.
+pub(super) fn without(scenario: &Scenario, index: usize) -> Option<Scenario> {
+    let mut settings = TimedSetting::all(scenario);
+    settings.remove(index);
+    let mut without = scenario.clone();
+    replace(&mut without, &settings)?;
+    Some(without)
+}
+
+/// A file with only the cluster and its nodes; `None` if it has no timed setting.
+fn cluster_file(scenario: &Scenario) -> Option<DocumentMut> {
+    let text = write(&Scenario {
+        title: "cluster".to_owned(),
+        duration: scenario.duration,
+        settle: scenario.settle,
+        replicas: scenario.replicas.clone(),
+        services: scenario.services.clone(),
+        network: NetworkSpec::uniform(scenario.network.default.clone()),
+        ..Scenario::plain(scenario.cluster.clone())
+    });
+    text.contains(" at = ").then(|| text.parse().ok())?
+}
+
+fn lists(document: &mut DocumentMut) -> impl Iterator<Item = (String, &mut toml_edit::Array)> {
+    let cluster = document.get_mut("cluster").and_then(|it| it.as_table_mut());
+    cluster
+        .into_iter()
+        .flat_map(|it| it.iter_mut())
+        .filter_map(|(name, item)| Some((name.get().to_owned(), item.as_array_mut()?)))
+}
+
+fn timed_entry(value: &Value) -> Option<&InlineTable> {
+    value.as_inline_table().filter(|it| it.contains_key("at"))
+}
+
+fn moment(value: &Value) -> Option<Span> {
+    let nanos = parse_nanos(value.as_str()?).ok()?;
+    u64::try_from(nanos).ok().map(Span::from_nanos)
+}
