@@ -1,5 +1,7 @@
 //! What happened in a graded run, and the moment worth looking at.
 
+use seedbed_sim::{Instant, Span};
+
 use crate::bounds::{self, Bound, Subject};
 use crate::history::{Completion, Operation};
 use crate::report::text::{paragraph, shorten};
@@ -37,7 +39,7 @@ impl Story {
             .iter()
             .filter(|it| it.from_ms <= *at_ms)
             .take(LISTED_MAX)
-            .map(|it| format!("{} at {:.1} ms", it.fault, it.from_ms))
+            .map(|it| format!("{} at {}", it.fault, time(it.from_ms)))
             .collect();
         if !causes.is_empty() {
             paragraph(&mut text, "  Faults up to then: ", &causes.join("; "));
@@ -117,7 +119,7 @@ impl Story {
         events.sort_by(|a, b| a.0.total_cmp(&b.0));
         let mut text = String::new();
         for (at_ms, event) in &events {
-            paragraph(&mut text, &format!("{at_ms:>8.1} ms  "), event);
+            paragraph(&mut text, &format!("{:>11}  ", time(*at_ms)), event);
         }
         if !is_short {
             let counts = report.operations;
@@ -148,7 +150,7 @@ impl Story {
 
 fn describe_fault(fault: &FaultReport) -> String {
     match fault.to_ms {
-        Some(ms) => format!("fault: {}, until {ms:.1} ms", fault.fault),
+        Some(ms) => format!("fault: {}, until {}", fault.fault, time(ms)),
         None => format!("fault: {}", fault.fault),
     }
 }
@@ -185,7 +187,38 @@ fn describe(operation: &Operation, labels: &NodeLabels) -> String {
         .map(|name| format!(", answered by {name}"))
         .unwrap_or_default();
     format!(
-        "{request} {outcome} at {:.1} ms{replica}",
-        completed.at.as_millis_f64()
+        "{request} {outcome} at {}{replica}",
+        time(completed.at.as_millis_f64())
     )
+}
+
+/// A time in milliseconds with one decimal; in a long run, in minutes, hours and days.
+fn time(ms: f64) -> String {
+    let span = Span::from_micros((ms * 10.0).round() as u64 * 100);
+    if span < Span::LONG {
+        format!("{ms:.1} ms")
+    } else {
+        (Instant::ZERO + span).to_string()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::catalog;
+    use crate::session::{self, Keep};
+
+    #[test]
+    fn a_long_run_is_told_in_hours_and_a_short_one_in_milliseconds() {
+        for (name, expected) in [("leaders/calendar", " 2 h  "), ("ddia/5-3", " 10.0 ms  ")] {
+            let scenario = catalog::find(name).unwrap().load();
+            let mut run = session::open(name, scenario, seedbed_sim::Seed(1), Keep::Digest);
+            run.run_to_end();
+            let text = Story::timeline(run.as_ref()).text;
+            assert!(
+                text.contains(expected) && !text.contains("00000.0 ms"),
+                "{text}"
+            );
+        }
+    }
 }

@@ -18,7 +18,7 @@ pub(super) mod live;
 
 use seedbed_sim::Span;
 
-use crate::history::{History, OperationId};
+use crate::history::{History, HistoryEvent, OperationId};
 use crate::measures::{Behind, each_read};
 
 use super::story::{between, left_behind, object, quote_option, quote_update, tell, user};
@@ -86,6 +86,18 @@ fn in_words(versions: u64, time: Span) -> String {
     format!("{versions} version{many} and {time} behind")
 }
 
+/// The read that proves that an update had taken effect before a later operation began, if its acknowledgement does not.
+fn proving_read(history: &History, update: OperationId, later: OperationId) -> Option<OperationId> {
+    let is_acknowledged = history.operation(update).is_ok()
+        && history
+            .completed(update)
+            .is_some_and(|it| it < history.invoked(later));
+    match history.event(history.effective_by(update)?)? {
+        HistoryEvent::Complete(read) if read != update && !is_acknowledged => Some(read),
+        _ => None,
+    }
+}
+
 fn stale(history: &History, asked: &Terms, behind: &Behind) -> Witness {
     let read = history.operation(behind.read);
     let newer = behind.passed_by.expect("a stale read was passed by");
@@ -95,6 +107,8 @@ fn stale(history: &History, asked: &Terms, behind: &Behind) -> Witness {
         _ => None,
     };
     let mut operations: Vec<OperationId> = shown.into_iter().chain([newer]).collect();
+    operations.extend(shown.and_then(|it| proving_read(history, it, newer)));
+    operations.extend(proving_read(history, newer, behind.read));
     operations.sort_unstable();
     operations.push(behind.read);
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();

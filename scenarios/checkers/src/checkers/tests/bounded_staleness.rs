@@ -61,6 +61,31 @@ fn a_read_further_behind_than_allowed_is_the_culprit() {
 }
 
 #[test]
+fn a_write_that_is_not_yet_acknowledged_is_told_with_the_read_that_saw_it() {
+    let witness = |s: &Sketch| -> Vec<u32> {
+        let verdict = judged(s, versions(0));
+        let operations = &verdict.witness().expect("it is violated").operations;
+        operations.iter().map(|id| id.0).collect()
+    };
+    let mut s = Sketch::new();
+    s.does(0, write("a"));
+    let missed = s.begin(0, write("b"));
+    s.reads(1, Some("b"));
+    s.reads(2, Some("a"));
+    s.ok(missed);
+    assert_eq!(witness(&s), [0, 1, 2, 3]);
+
+    // Here a read proves that the older write came first.
+    let mut s = Sketch::new();
+    let older = s.begin(0, write("a"));
+    s.reads(1, Some("a"));
+    s.does(1, write("b"));
+    s.reads(2, Some("a"));
+    s.ok(older);
+    assert_eq!(witness(&s), [0, 1, 2, 3]);
+}
+
+#[test]
 fn the_read_that_ended_first_is_told_and_all_are_counted() {
     let mut s = Sketch::new();
     for key in ["x", "y"] {
