@@ -35,7 +35,7 @@ pub use crate::session::comparison::compare;
 pub use operation::operation_examples;
 pub use seedbed_sim::MessageAction;
 
-use crate::file::model::{ChangeAction, TimedChange};
+use crate::file::model::{ChangeAction, Suggestion, TimedChange};
 use crate::file::settings::Settings;
 use crate::file::write::change::change_table;
 use crate::file::write::text::Table;
@@ -170,6 +170,20 @@ impl Variant {
             text: text.into(),
             scenario: Arc::new(scenario),
         })
+    }
+
+    /// The scenario's suggestions that would change nothing, because their settings already have those values.
+    pub fn redundant_suggestions(&self) -> Vec<Suggestion> {
+        let is_redundant = |it: &&Suggestion| {
+            self.with_settings(&it.set)
+                .is_ok_and(|it| it.scenario == self.scenario)
+        };
+        self.scenario
+            .suggestions
+            .iter()
+            .filter(is_redundant)
+            .cloned()
+            .collect()
     }
 
     fn edit(&self, assignments: &[String]) -> Result<Self, String> {

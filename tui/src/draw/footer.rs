@@ -5,7 +5,7 @@ use ratatui::layout::Rect;
 use crate::actions::{self, Action, Context, Spec};
 use crate::canvas::{Canvas, Target};
 use crate::layout;
-use crate::model::{Lab, Model, Work};
+use crate::model::{Model, Work};
 use crate::text;
 use crate::theme::Tint;
 use crate::tour;
@@ -30,7 +30,7 @@ pub(super) fn draw(model: &Model, canvas: &mut Canvas<'_>) {
             return canvas.paragraph(footer, &notice.text, notice.tint);
         }
         (_, Some(notice), _) => canvas.text(message, 0, &notice.text, notice.tint),
-        (_, None, Some(lab)) if model.overlay.is_none() => draw_suggestions(lab, message, canvas),
+        (_, None, Some(_)) if model.overlay.is_none() => draw_suggestions(model, message, canvas),
         _ => {}
     }
     draw_hints(model.context(), hints, canvas);
@@ -52,18 +52,9 @@ fn draw_tour(step: usize, message: Rect, mut hints: Rect, canvas: &mut Canvas<'_
     );
 }
 
-fn draw_suggestions(lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>) {
+fn draw_suggestions(model: &Model, mut line: Rect, canvas: &mut Canvas<'_>) {
     const MORE: [(&str, Tint); 2] = [("i", Tint::Accent), (" more", Tint::Plain)];
-    let changes = lab.branches.changes(lab.branches.current);
-    let is_made = |suggestion| {
-        changes
-            .iter()
-            .any(|it| lab.card.suggestion_of(it) == Some(suggestion))
-    };
-    let suggestions: Vec<_> = (0..=u8::MAX)
-        .zip(&lab.card.suggestions)
-        .filter(|(_, it)| !is_made(*it))
-        .collect();
+    let suggestions = model.open_suggestions();
     if !suggestions.is_empty() {
         canvas.button(&mut line, &[("Try next:", Tint::Strong)], Action::Card);
     }

@@ -220,16 +220,18 @@ impl MenuKind {
 
 /// The scenario's suggestions, then the actions of the screen.
 fn action_items(model: &Model) -> Vec<Item> {
-    let suggestions = model.card().map_or(&[][..], |card| &card.suggestions);
-    let suggested = (0..=u8::MAX).zip(suggestions).map(|(number, suggestion)| {
-        let action = Action::Suggestion(number);
-        Item::new(
-            format!("Try next: {}", suggestion.title),
-            Command::Do(action),
-        )
-        .note(action.key_name())
-        .detail(suggestion.set.join(", "))
-    });
+    let suggested = model
+        .open_suggestions()
+        .into_iter()
+        .map(|(number, suggestion)| {
+            let action = Action::Suggestion(number);
+            Item::new(
+                format!("Try next: {}", suggestion.title),
+                Command::Do(action),
+            )
+            .note(action.key_name())
+            .detail(suggestion.set.join(", "))
+        });
     let registered = actions::in_context(model.screen())
         .filter(|spec| !matches!(spec.action, Action::Palette | Action::Suggestion(_)))
         .map(|spec| {

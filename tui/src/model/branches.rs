@@ -1,6 +1,7 @@
 //! The tree of changes. Each branch is a whole scenario, so it can be replayed, compared and saved.
 
 use seedbed_scenarios::experiment::{Change, Variant};
+use seedbed_scenarios::file::model::Suggestion;
 
 use super::Moment;
 
@@ -34,6 +35,8 @@ pub struct Branch {
     pub served: usize,
     /// The file that it was saved as.
     pub saved_as: Option<String>,
+    /// The suggestions that would change nothing in it.
+    redundant: Vec<Suggestion>,
 }
 
 /// The change that made a branch.
@@ -66,6 +69,7 @@ impl Branch {
                 .as_ref()
                 .map_or("original", |it| &it.description)
                 .to_owned(),
+            redundant: variant.redundant_suggestions(),
             variant,
             origin,
             anomalies: None,
@@ -147,6 +151,14 @@ impl Branches {
             std::iter::successors(origin(index), |it| origin(it.parent)).collect();
         changes.reverse();
         changes
+    }
+
+    /// Whether the current branch already has the change that a suggestion makes.
+    pub fn is_in_effect(&self, suggestion: &Suggestion) -> bool {
+        // An assignment that adds or removes a table would change the scenario again.
+        let was_made = |it: &&Origin| matches!(&it.change, Change::Set(set) if suggestion.set.iter().all(|it| set.contains(it)));
+        self.current().redundant.contains(suggestion)
+            || self.changes(self.current).iter().any(was_made)
     }
 
     /// A branch's changes that `--set` can repeat.

@@ -16,6 +16,7 @@ pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome, SPEEDS};
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 
 use ratatui::layout::Rect;
+use seedbed_scenarios::file::model::Suggestion;
 
 use crate::actions::Context;
 use crate::canvas::Target;
@@ -162,6 +163,20 @@ impl Model {
             Some(lab) => Some(&lab.card),
             None => self.catalog.current(),
         }
+    }
+
+    /// The card's suggestions with their numbers, except those that are already in effect.
+    pub fn open_suggestions(&self) -> Vec<(u8, &Suggestion)> {
+        let all = self.card().map_or(&[][..], |card| &card.suggestions);
+        let is_open = |it: &Suggestion| {
+            self.lab
+                .as_ref()
+                .is_none_or(|lab| !lab.branches.is_in_effect(it))
+        };
+        (0..=u8::MAX)
+            .zip(all)
+            .filter(|(_, it)| is_open(it))
+            .collect()
     }
 
     /// Whether virtual time runs. It waits while a menu or a page is open.

@@ -1,5 +1,7 @@
 //! A scenario's card: what it teaches, what to try next, and what it expects.
 
+use seedbed_scenarios::file::model::Suggestion;
+
 use super::Document;
 use crate::actions::Action;
 use crate::model::{Command, Entry, Model};
@@ -14,7 +16,7 @@ pub fn write(model: &Model, document: &mut Document) {
     document.heading(&card.title);
     document.paragraph(&card.chapter, Tint::Dim);
     document.paragraph(&card.teaches, Tint::Plain);
-    write_try_next(card, document);
+    write_try_next(card, &model.open_suggestions(), document);
     if !card.expectations.is_empty() {
         document.heading("As written, the scenario expects");
     }
@@ -39,20 +41,27 @@ pub fn write(model: &Model, document: &mut Document) {
 pub fn write_short(card: &Entry, room: usize, document: &mut Document) {
     document.paragraph(&card.teaches, Tint::Plain);
     document.shorten(room.saturating_sub(card.suggestions.len() + 2));
-    write_try_next(card, document);
+    let suggestions: Vec<_> = (0..=u8::MAX).zip(&card.suggestions).collect();
+    write_try_next(card, &suggestions, document);
     document.shorten(room);
 }
 
-fn write_try_next(card: &Entry, document: &mut Document) {
-    if !card.try_next.is_empty() || !card.suggestions.is_empty() {
+fn write_try_next(card: &Entry, suggestions: &[(u8, &Suggestion)], document: &mut Document) {
+    // The advice describes the suggestions, so it may recommend one that is already in effect.
+    let advice = if suggestions.len() == card.suggestions.len() {
+        card.try_next.as_str()
+    } else {
+        ""
+    };
+    if !advice.is_empty() || !suggestions.is_empty() {
         document.heading("Try next");
-        write_suggestions(card, document);
-        document.paragraph(&card.try_next, Tint::Plain);
+        write_suggestions(suggestions, document);
+        document.paragraph(advice, Tint::Plain);
     }
 }
 
-pub(super) fn write_suggestions(card: &Entry, document: &mut Document) {
-    for (number, suggestion) in (0..=u8::MAX).zip(&card.suggestions) {
+pub(super) fn write_suggestions(suggestions: &[(u8, &Suggestion)], document: &mut Document) {
+    for &(number, suggestion) in suggestions {
         let action = Action::Suggestion(number);
         document.link(
             &action.key_name(),

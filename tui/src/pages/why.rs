@@ -24,9 +24,10 @@ pub(super) fn write(model: &Model, lab: &Lab, document: &mut Document) {
     };
     let [(heading, cause), rest @ ..] = explanation_parts(&explanation.view);
     write_statements(heading, cause, document);
-    if !lab.card.suggestions.is_empty() {
+    let suggestions = model.open_suggestions();
+    if !suggestions.is_empty() {
         document.heading("Try next");
-        card::write_suggestions(&lab.card, document);
+        card::write_suggestions(&suggestions, document);
     }
     for (heading, statements) in rest {
         write_statements(heading, statements, document);

@@ -41,6 +41,34 @@ fn the_suggested_change_cures_the_stale_read_and_looks_like_success() {
 }
 
 #[test]
+fn a_change_that_is_in_effect_is_not_suggested() {
+    let mut driven = Driven::new("ddia/5-10", LARGE);
+    driven.shows("Try next:  A Read from only one replica");
+    driven
+        .type_keys("Anw")
+        .shows("Why: stale read")
+        .hides("Try next");
+    driven.type_keys("⎋i").hides("Try next");
+
+    // The same setting counts if it was made in other words.
+    let by_hand = Variant::parse(
+        "ddia/5-3",
+        seedbed_scenarios::catalog::find("ddia/5-3").unwrap().text,
+    )
+    .unwrap();
+    let by_hand = by_hand
+        .with_settings(&["cluster.routing=leader".to_owned()])
+        .unwrap();
+    let branches = crate::model::Branches::new(by_hand.clone());
+    let in_effect = by_hand
+        .scenario()
+        .suggestions
+        .iter()
+        .map(|it| branches.is_in_effect(it));
+    assert_eq!(in_effect.collect::<Vec<_>>(), [true, false, false]);
+}
+
+#[test]
 fn one_suggestion_replaces_another() {
     let mut driven = Driven::new("ddia/5-3", LARGE);
     driven

@@ -43,11 +43,22 @@ pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> 
             print_explanation(variant, Seed(seed), &*run, incident)?;
         }
     }
-    if !scenario.suggestions.is_empty() || !scenario.try_next.is_empty() {
+    let redundant = variant.redundant_suggestions();
+    let (in_effect, suggestions): (Vec<_>, Vec<_>) = scenario
+        .suggestions
+        .iter()
+        .partition(|it| redundant.contains(it) || it.set.iter().all(|it| settings.contains(it)));
+    // The advice describes the suggestions, so it may recommend one that is already in effect.
+    let advice = if in_effect.is_empty() {
+        scenario.try_next.as_str()
+    } else {
+        ""
+    };
+    if !suggestions.is_empty() || !advice.is_empty() {
         print("\nTry next.\n")?;
-        say(&scenario.try_next.replace('\n', " "))?;
+        say(&advice.replace('\n', " "))?;
     }
-    for suggestion in &scenario.suggestions {
+    for suggestion in suggestions {
         let command = text::explore_command(name, &suggestion.set, seed, None);
         say(&format!("{}: {command} --plain", suggestion.title))?;
     }
