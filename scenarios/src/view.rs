@@ -6,12 +6,15 @@ mod cluster;
 mod columns;
 mod comparison;
 mod diagram;
+mod graph;
 mod incidents;
 mod leaders;
+mod protocol_section;
 mod section;
 mod settings;
 mod storage;
 mod sweep;
+mod table;
 
 use std::sync::Arc;
 
@@ -26,14 +29,17 @@ pub use diagram::{
     ArrowView, AxisPoint, BandKind, BandView, CausalityView, Delivery, DiagramQuery, DiagramView,
     Emphasis, MessageKind, OperationBarView, TimeAxis,
 };
+pub use graph::{GraphNode, GraphView};
 pub use incidents::{ExplanationView, IncidentKind, IncidentView, StatementView};
 pub use leaders::ReignView;
+pub use protocol_section::{HighlightView, ProtocolSection, SectionKind};
 pub use section::{MarkView, PlacesView, SectionView, Shown};
 pub use settings::{SettingView, ValueView};
 pub use storage::{
     EventView, InsideView, PageView, Ratio, ShapeView, StorageView, TreeLevelView, TreeView, bytes,
 };
 pub use sweep::{FailingSeedView, GuaranteeCountView, HistogramView, SweepView};
+pub use table::{ColumnStyle, TableCell, TableColumn, TableLines, TableRow, TableView, Tone};
 
 /// What part of a run a view is asked for.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -107,7 +113,8 @@ pub struct View {
     pub log: Vec<LogLine>,
     /// The storage of the replicas that the window asks for, in its order.
     pub storage: Vec<StorageView>,
-    /// What only some families of protocols have to look at, where the window asks for it.
+    /// The sections as charts, if the window asks for them. See [`Session::protocol_sections`](crate::session::Session::protocol_sections)
+    /// for tables and graphs.
     pub sections: Vec<SectionView>,
     /// What each expectation of the scenario says so far.
     pub expectations: Vec<ExpectationView>,

@@ -64,7 +64,7 @@ const ROWS: [&[PanelId]; 8] = [
 
 /// The panels of the default layout, the most needed first.
 const BY_NEED: [PanelId; 9] = [
-    Diagram, Operations, Timeline, Anomalies, Lag, Cluster, InFlight, Nodes, Trace,
+    Diagram, Lag, Timeline, Operations, Anomalies, Cluster, InFlight, Nodes, Trace,
 ];
 
 /// The three parts of every screen.
@@ -260,10 +260,13 @@ fn default_height(panel: PanelId, lab: &Lab, body: Rect) -> u16 {
         Nodes => (lab.view.nodes.len().min(6) as u16 + 3)
             .min(body.height / 3)
             .max(4),
+        // The protocol's panel needs the room more, and lists operations too.
+        Timeline if !lab.has_followers() => (body.height / 9).clamp(3, 6),
+        Operations | Anomalies if !lab.has_followers() => (body.height / 6).clamp(5, 8),
         Timeline => (body.height / 7).clamp(3, 6),
         Lag | InFlight | Trace => (body.height / 5 + 1).clamp(5, 7),
         Operations | Anomalies => (body.height / 5).clamp(5, 8),
-        Sections => (body.height / 4).clamp(5, 10),
+        Sections => (body.height / 3).clamp(9, 16),
     }
 }
 

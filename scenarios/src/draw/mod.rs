@@ -18,7 +18,7 @@
 //!
 //! [`choose`] finds the window; `scene` gathers its facts from the session and, by the graph of causes, what belongs to
 //! which operation (`causes`); `picture` draws
-//! everything at its place (`places`), as far as there is room (`thin`). What comes of it is a [`Picture`], shapes as data
+//! everything at its place (`places`, on the time axis of `scale`), as far as there is room (`thin`). What comes of it is a [`Picture`], shapes as data
 //! (`canvas`) whose looks stand in one list (`style`): `page` writes it as SVG, and the program paints it as PNG.
 //!
 //! # What it promises
@@ -46,6 +46,7 @@ mod differences;
 mod page;
 mod picture;
 mod places;
+mod scale;
 mod scene;
 mod sections;
 mod style;
@@ -63,6 +64,7 @@ pub use page::Picture;
 pub use style::{Look, Paint, Pen, Theme};
 pub use window::{Around, DrawError, Frame, choose};
 
+use self::scale::Scale;
 use crate::session::Session;
 use crate::view::{AnomalyView, View, Window};
 
@@ -84,16 +86,14 @@ pub fn sections(session: &dyn Session, theme: Theme) -> String {
 
 /// The same as a [`Picture`].
 pub fn picture_of_sections(session: &dyn Session) -> Picture {
-    let now = session.now();
-    sections_of(&session.view(Window {
-        logs: true,
-        ..Window::plain(now, now)
-    }))
+    let view = session.view(Window::plain(session.now(), session.now()));
+    sections::picture(&view, &session.protocol_sections(None))
 }
 
 /// The sections of a view that was asked for them.
 pub fn sections_of(view: &View) -> Picture {
-    sections::draw(view)
+    let sections: Vec<_> = view.sections.iter().cloned().map(Into::into).collect();
+    sections::picture(view, &sections)
 }
 
 /// The space-time diagram of a run that keeps everything, as an SVG document.
@@ -111,5 +111,12 @@ pub fn svg(session: &dyn Session, frame: Frame, theme: Theme) -> Result<String, 
 pub fn picture_of_run(session: &dyn Session, frame: Frame) -> Result<Picture, DrawError> {
     let Chosen { from, to, focus } = choose(session, frame)?;
     let scene = scene::Scene::new(session, (from, to), focus);
-    Ok(picture::draw(&scene))
+    // Times that were asked for are drawn to scale.
+    let scale = match frame {
+        Frame::Between { .. } => Scale::linear(&scene),
+        _ => Scale::fitted(&scene),
+    };
+    let mut sections = session.protocol_sections(None);
+    sections.retain(|it| it.is_history && it.is_reported);
+    Ok(picture::draw(&scene, scale, &sections))
 }

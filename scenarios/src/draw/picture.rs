@@ -7,9 +7,12 @@ use seedbed_sim::{Group, Instant};
 use super::canvas::{Anchor, Area, Canvas, Point, Room, width};
 use super::page::Picture;
 use super::places::{Places, Route, beside, tick_label, tick_step};
+use super::scale::Scale;
 use super::scene::{Bar, End, FaultSpan, Message, Part, Scene};
 
-use super::{caption, thin};
+use super::{caption, sections, thin};
+use crate::session::sections::words::moment;
+use crate::view::ProtocolSection;
 
 /// The picture's width; its height follows from what is in it.
 pub(super) const WIDE: f64 = 1_200.0;
@@ -63,11 +66,11 @@ struct Drawing<'a> {
     losses: BTreeSet<(&'static str, usize, &'static str)>,
 }
 
-/// Everything in the scene at its place.
-pub(super) fn draw(scene: &Scene) -> Picture {
+/// Everything in the scene at its place, with `sections` below it.
+pub(super) fn draw(scene: &Scene, scale: Scale, sections: &[ProtocolSection]) -> Picture {
     let mut drawing = Drawing {
         scene,
-        places: Places::new(scene),
+        places: Places::new(scene, scale),
         canvas: Canvas::default(),
         room: Room::default(),
         labels: Vec::new(),
@@ -100,9 +103,14 @@ pub(super) fn draw(scene: &Scene) -> Picture {
         room,
         ..
     } = drawing;
-    let height = caption::draw(&mut canvas, scene, &kept, room.left_out, places.bottom());
+    let mut height = caption::draw(&mut canvas, scene, &kept, room.left_out, places.bottom());
+    let mut description = caption::description(scene);
+    for section in sections {
+        height = sections::draw(&mut canvas, section, height + 16.0);
+        description += &sections::description(section);
+    }
     let title = format!("{} ({}, seed {})", scene.title, scene.scenario, scene.seed);
-    Picture::new(&title, caption::description(scene), height, canvas)
+    Picture::new(&title, description, height, canvas)
 }
 
 impl Drawing<'_> {
@@ -117,23 +125,37 @@ impl Drawing<'_> {
         } = self.scene;
         let at = |y| Point { x: MARGIN, y };
         self.canvas.text("h1", at(32.0), Anchor::Start, title);
-        let words =
+        let mut words =
             format!("{scenario}, seed {seed}: {from} to {to} of virtual time, from left to right");
+        if self.places.scale.shortened().next().is_some() {
+            words += "; ≈ marks a wait that is drawn shorter";
+        }
         self.canvas.text("quiet", at(53.0), Anchor::Start, &words);
         self.canvas.end_line();
     }
 
     fn axis(&mut self) {
-        let (from, to) = (self.scene.from.as_nanos(), self.scene.to.as_nanos());
-        let step = tick_step(to - from);
-        let mut at = from.div_ceil(step) * step;
         let (top, bottom) = (self.places.axis, self.places.bottom());
+        let mut ticks = Vec::new();
+        for (from, to) in self.places.scale.shortened() {
+            let x = f64::midpoint(self.places.x(from), self.places.x(to));
+            self.canvas
+                .text("quiet", Point { x, y: top + 12.0 }, Anchor::Middle, "≈");
+            self.canvas
+                .line("break", Point { x, y: top + 16.0 }, Point { x, y: bottom });
+            ticks.push((to, moment(to)));
+        }
+        if ticks.is_empty() {
+            let (from, to) = (self.scene.from.as_nanos(), self.scene.to.as_nanos());
+            let step = tick_step(to - from);
+            let times = (from.div_ceil(step)..=to / step).map(|it| it * step);
+            ticks.extend(times.map(|it| (Instant::from_nanos(it), tick_label(it, step))));
+        }
         let mut free_from = MARGIN;
-        while at <= to {
-            let x = self.places.x(Instant::from_nanos(at));
+        for (at, words) in ticks {
+            let x = self.places.x(at);
             self.canvas
                 .line("grid", Point { x, y: top }, Point { x, y: bottom });
-            let words = tick_label(at, step);
             let spot = Point { x, y: top - 6.0 };
             // A label must not stick out, or run into the previous one.
             let half = width(&words, SMALL_SIZE) / 2.0;
@@ -142,7 +164,6 @@ impl Drawing<'_> {
                 self.canvas
                     .text("quiet small", spot, Anchor::Middle, &words);
             }
-            at += step;
         }
         self.canvas.end_line();
     }
@@ -393,6 +414,16 @@ impl Drawing<'_> {
             class,
             size: SMALL_SIZE,
             spots: Vec::new(),
+        };
+        // A loss is described where it happened. Halfway there may be another node's line.
+        let from = if is_lost {
+            let share = (self.places.pitch * 0.7 / (to.y - from.y).abs()).min(1.0);
+            Point {
+                x: to.x + (from.x - to.x) * share,
+                y: to.y + (from.y - to.y) * share,
+            }
+        } else {
+            from
         };
         label.spots = beside(from, to, self.places.right - label.width());
         self.labels.push(label);

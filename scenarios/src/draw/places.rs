@@ -4,6 +4,7 @@ use seedbed_sim::{DropReason, Instant, Span};
 
 use super::canvas::{Area, Point, width};
 use super::picture::{MARGIN, TEXT_SIZE, WIDE};
+use super::scale::Scale;
 use super::scene::{End, Message, Scene};
 use crate::ticks;
 
@@ -13,13 +14,12 @@ pub(super) struct Places {
     pub(super) right: f64,
     pub(super) axis: f64,
     pub(super) lanes: Vec<f64>,
-    pitch: f64,
-    from: Instant,
-    to: Instant,
+    pub(super) pitch: f64,
+    pub(super) scale: Scale,
 }
 
 impl Places {
-    pub(super) fn new(scene: &Scene) -> Self {
+    pub(super) fn new(scene: &Scene, scale: Scale) -> Self {
         let names = scene.lanes.iter().map(|lane| width(&lane.name, TEXT_SIZE));
         let left = MARGIN + names.fold(60.0, f64::max) + 14.0;
         let count = scene.lanes.len().max(1) as f64;
@@ -33,16 +33,13 @@ impl Places {
             axis,
             lanes: lanes.collect(),
             pitch,
-            from: scene.from,
-            to: scene.to,
+            scale,
         }
     }
 
     /// Where an instant is, also outside the window.
     pub(super) fn x(&self, at: Instant) -> f64 {
-        let nanos = |at: Instant| at.as_nanos() as f64;
-        let share = (nanos(at) - nanos(self.from)) / (nanos(self.to) - nanos(self.from));
-        self.left + share * (self.right - self.left)
+        self.left + self.scale.share(at) * (self.right - self.left)
     }
 
     /// Where an instant is, or the edge that it lies beyond.

@@ -4,9 +4,10 @@ use std::ops::Deref;
 
 use serde::Serialize;
 
-use super::{Report, StoryLine, WIDTH_DEFAULT, short, summary, text};
+use super::{Report, StoryLine, WIDTH_DEFAULT, sections, short, summary, text};
 use crate::history::History;
 use crate::measures::{Access, Availability, availability_of};
+use crate::view::ProtocolSection;
 
 /// A [`Report`] with an account of what happened. This is what `seedbed run` prints; a session
 /// [makes one](crate::session::Session::narrated_report).
@@ -25,6 +26,8 @@ pub struct NarratedReport {
     pub write_availability: Option<Availability>,
     /// Paragraphs that explain why the anomaly occurred; empty unless the caller has looked for the cause.
     pub cause: Vec<String>,
+    /// The sections that the text shows. [`Report::sections`] has them as charts.
+    pub protocol_sections: Vec<ProtocolSection>,
 }
 
 /// The keys that the JSON has in addition to those of [`Report`].
@@ -34,6 +37,8 @@ struct Additions<'a> {
     story: &'a [StoryLine],
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     cause: &'a [String],
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    tables: Vec<sections::TableJson<'a>>,
 }
 
 /// The keys that `availability` has in addition to those of [`Availability`].
@@ -64,7 +69,7 @@ impl NarratedReport {
         }
     }
 
-    /// Like [`Report::to_json`], with `summary`, `story`, any `cause`, and `reads` and `writes` in `availability`.
+    /// Like [`Report::to_json`], with `summary`, `story`, any `cause` and `tables`, and `reads` and `writes` in `availability`.
     pub fn to_json(&self) -> String {
         self.extend_json(&self.report.to_json())
     }
@@ -103,6 +108,7 @@ impl NarratedReport {
             summary: &self.summary,
             story: &self.story,
             cause: &self.cause,
+            tables: sections::tables(&self.protocol_sections),
         };
         let object = object.replacen(&member, &join_objects(&member, &json(&by_access)), 1);
         join_objects(&object, &json(&additions))
@@ -113,6 +119,7 @@ impl NarratedReport {
 impl From<Report> for NarratedReport {
     fn from(report: Report) -> Self {
         Self {
+            protocol_sections: report.sections.iter().cloned().map(Into::into).collect(),
             report,
             summary: Vec::new(),
             story: Vec::new(),

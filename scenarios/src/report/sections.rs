@@ -1,11 +1,13 @@
-//! What only some families of protocols have to tell: one part of the report for all of them, made of the view's sections.
+//! The sections of a protocol's family in a report, whatever their titles.
 
 use serde::{Serialize, Serializer};
 
 use super::Report;
 use super::page::Page;
-use super::text::{COLUMNS, pad, shorten, width};
-use crate::view::{FactView, RowView, SectionView};
+use super::text::{COLUMNS, pad, plural, shorten, width};
+use crate::view::{
+    FactView, GraphView, ProtocolSection, RowView, SectionKind, SectionView, TableView,
+};
 
 impl Report {
     /// Adds those of the sections that a report should have.
@@ -47,29 +49,93 @@ const NAME_MAX: usize = 24;
 /// Rows of boxes take so many columns at the most, so that notes have room behind them.
 const BOXES_MAX: usize = 44;
 
-/// The sections for people.
-pub(super) fn render(out: &mut Page, sections: &[SectionView]) {
-    for view in sections {
-        let title = match view.aside.is_empty() {
-            true => format!("{} in the end", view.title),
-            false => format!("{} in the end: {}", view.title, view.aside),
-        };
-        out.section(&shorten(&title, COLUMNS));
-        let names = view.bars.rows.iter().map(|row| width(&row.name));
-        let facts = view.facts.iter().map(|fact| width(&fact.label));
-        let names = names.chain(facts).max().unwrap_or(0).min(NAME_MAX);
-        let name = |text: &str| format!("{}  ", pad(&shorten(text, NAME_MAX), names));
-        rows(out, view, &name);
-        for fact in &view.facts {
-            out.paragraph(&name(&fact.label), &fact.text);
+/// A table or a graph in the JSON form.
+#[derive(Serialize)]
+pub(super) struct TableJson<'a> {
+    title: &'a str,
+    summary: &'a str,
+    #[serde(flatten)]
+    table: TableView,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    graph: Option<&'a GraphView>,
+    notes: &'a [String],
+}
+
+/// The sections that are not charts, for the JSON form.
+pub(super) fn tables(sections: &[ProtocolSection]) -> Vec<TableJson<'_>> {
+    let tables = sections.iter().filter_map(|section| {
+        Some(TableJson {
+            title: &section.title,
+            summary: &section.summary,
+            table: section.to_table()?,
+            graph: match &section.kind {
+                SectionKind::Graph(graph) => Some(graph),
+                _ => None,
+            },
+            notes: &section.notes,
+        })
+    });
+    tables.collect()
+}
+
+/// The sections for people, each in about `lines_max` lines.
+pub(super) fn render(out: &mut Page, sections: &[ProtocolSection], lines_max: usize) {
+    for section in sections {
+        if let SectionKind::Chart(view) = &section.kind {
+            chart(out, view);
+            out.truncate_part(lines_max);
+        } else if let Some(view) = section.to_table() {
+            table(out, section, &view, lines_max);
         }
-        let legend = view.bars.legend.iter();
-        let legend = legend.map(|(kind, words)| format!("{} {words}", kind.sign()));
-        let scale = Some(view.bars.scale.clone()).filter(|scale| !scale.is_empty());
-        let legend: Vec<String> = legend.chain(scale).collect();
-        if !legend.is_empty() {
-            out.paragraph("", &legend.join(", "));
-        }
+    }
+}
+
+fn table(out: &mut Page, section: &ProtocolSection, view: &TableView, lines_max: usize) {
+    let when = if section.is_history {
+        ""
+    } else {
+        " in the end"
+    };
+    out.section(&shorten(&format!("{}{when}", section.title), COLUMNS));
+    out.paragraph("", &section.summary.replace(" · ", "; "));
+    out.line("");
+    let table = view.lines(out.columns(), lines_max, &width);
+    for pieces in &table.lines {
+        out.line(&pieces.iter().map(|it| &*it.text).collect::<String>());
+    }
+    let mut notes = section.notes.clone();
+    if table.omitted_rows > 0 {
+        notes.push(format!(
+            "--details shows {}",
+            plural(table.omitted_rows as u64, "more row")
+        ));
+    }
+    if !notes.is_empty() {
+        out.line("");
+        out.paragraph("", &notes.join("; "));
+    }
+}
+
+fn chart(out: &mut Page, view: &SectionView) {
+    let title = match view.aside.is_empty() {
+        true => format!("{} in the end", view.title),
+        false => format!("{} in the end: {}", view.title, view.aside),
+    };
+    out.section(&shorten(&title, COLUMNS));
+    let names = view.bars.rows.iter().map(|row| width(&row.name));
+    let facts = view.facts.iter().map(|fact| width(&fact.label));
+    let names = names.chain(facts).max().unwrap_or(0).min(NAME_MAX);
+    let name = |text: &str| format!("{}  ", pad(&shorten(text, NAME_MAX), names));
+    rows(out, view, &name);
+    for fact in &view.facts {
+        out.paragraph(&name(&fact.label), &fact.text);
+    }
+    let legend = view.bars.legend.iter();
+    let legend = legend.map(|(kind, words)| format!("{} {words}", kind.sign()));
+    let scale = Some(view.bars.scale.clone()).filter(|scale| !scale.is_empty());
+    let legend: Vec<String> = legend.chain(scale).collect();
+    if !legend.is_empty() {
+        out.paragraph("", &legend.join(", "));
     }
 }
 

@@ -48,10 +48,7 @@ pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&Ch
     }
     leaders::failovers(out, report);
     text::divergence(out, report);
-    for section in &report.sections {
-        sections::render(out, std::slice::from_ref(section));
-        out.truncate_part(SECTION_LINES_MAX);
-    }
+    sections::render(out, &report.protocol_sections, SECTION_LINES_MAX);
     for table in relevant_tables(report) {
         match table {
             Table::Latency => text::latencies(out, report),

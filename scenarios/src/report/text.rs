@@ -64,7 +64,7 @@ pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&Ch
     storage(&mut out, report);
     warnings(&mut out, report);
     expectations::render(&mut out, report, change);
-    sections::render(&mut out, &report.sections);
+    sections::render(&mut out, &report.protocol_sections, usize::MAX);
     out
 }
 

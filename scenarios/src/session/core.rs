@@ -6,9 +6,9 @@ use std::sync::Arc;
 use seedbed_protocols::inspect::{Inspect, Rest};
 use seedbed_protocols::kv;
 use seedbed_sim::{
-    ChunkedVec, Datum, EventId, Fault, FaultError, FaultId, Instant, Kind, NodeId, NodeState,
-    Observer, Outcome, PartitionShape, Record, RecordKind, RequestId, Span, TraceLevel, World,
-    lockstep::Heard,
+    ChunkedVec, Datum, DropReason, EventId, Fault, FaultError, FaultId, Instant, Kind, NodeId,
+    NodeState, Observer, Outcome, PartitionShape, Record, RecordKind, RequestId, Span, TraceLevel,
+    World, lockstep::Heard,
 };
 
 use super::apart::ApartLog;
@@ -31,7 +31,8 @@ use super::probe::probe;
 use super::protocol::{Hosted, build_world};
 use super::reigns::{Reigns, Seen};
 use super::rest::{busy, unfinished_repair};
-use super::sections::shows_stale_reads;
+use super::sections::recorder::{Observed, Recording};
+use super::sections::{self, shows_stale_reads};
 use super::storage::judge_bounds;
 use super::vacancies::Vacancies;
 use super::{Injection, event_text};
@@ -56,6 +57,8 @@ struct Sink<P: Hosted> {
     details: Option<Details<P::Note>>,
     /// Every event, where somebody wants to hear them.
     heard: Option<Vec<Heard>>,
+    /// Messages and notes with their contents, if the run has a recorder.
+    observed: Option<Vec<Observed<P>>>,
 }
 
 /// What is kept beside the records of a whole trace.
@@ -85,6 +88,13 @@ impl<P: Hosted> Observer<P> for Sink<P> {
         {
             details.out.push((record.cause, event));
         }
+        if let Some(observed) = &mut self.observed
+            && record.kind == RecordKind::Drop
+            && let Some(reason) = DropReason::from_detail(record.detail)
+        {
+            let send = record.cause;
+            observed.push(Observed::Lost { send, reason });
+        }
         if let Some(heard) = &mut self.heard {
             heard.push(Heard {
                 event,
@@ -92,6 +102,23 @@ impl<P: Hosted> Observer<P> for Sink<P> {
                 kind,
                 hash: 0,
             });
+        }
+    }
+    fn on_send(&mut self, send: EventId, from: NodeId, to: NodeId, message: &P::Message) {
+        if let Some(observed) = &mut self.observed {
+            let message = message.clone();
+            observed.push(Observed::Sent {
+                send,
+                from,
+                to,
+                message,
+            });
+        }
+    }
+    fn on_message(&mut self, _: EventId, from: NodeId, to: NodeId, message: &P::Message) {
+        if let Some(observed) = &mut self.observed {
+            let message = message.clone();
+            observed.push(Observed::Delivered { from, to, message });
         }
     }
     fn on_hash(&mut self, _: EventId, hash: u64) {
@@ -130,6 +157,10 @@ impl<P: Hosted> Observer<P> for Sink<P> {
         if let Some(details) = &mut self.details {
             details.notes.push((event, note.clone()));
         }
+        if let Some(observed) = &mut self.observed {
+            let note = note.clone();
+            observed.push(Observed::Noted { node, note });
+        }
     }
 }
 
@@ -156,6 +187,8 @@ pub(super) struct Core<P: Hosted> {
     pub(super) final_findings: Option<Vec<Arc<AnomalyView>>>,
     /// Kept up to date in runs that are watched and have a section for them.
     pub(super) stale_reads: Option<StaleReads>,
+    /// Follows the run for its sections, if its protocol has a recorder and they are wanted.
+    pub(super) recording: Option<Recording<P>>,
     /// How many acknowledged updates are gone in the end, where that can be measured.
     pub(super) loss: Option<Loss>,
     /// What became of typed words, in a run that is over.
@@ -220,6 +253,9 @@ impl<P: Hosted> Core<P> {
             final_findings: None,
             stale_reads: (plan.trace == TraceLevel::Full && shows_stale_reads(plan))
                 .then(StaleReads::default),
+            recording: P::recorder()
+                .filter(|_| plan.trace == TraceLevel::Full)
+                .map(Recording::new),
             loss: None,
             typing: None,
             divergence: None,
@@ -369,6 +405,7 @@ impl<P: Hosted> Core<P> {
             halted: Vec::new(),
             details: (plan.trace == TraceLevel::Full).then(details),
             heard: None,
+            observed: self.recording.is_some().then(Vec::new),
         }
     }
 
@@ -421,6 +458,9 @@ impl<P: Hosted> Core<P> {
                 let arbiter = &plan.shared_names[node.index()];
                 self.vacancies.observe(now, arbiter, process.seeking(&name));
             }
+        }
+        if let Some(observed) = sink.observed.take() {
+            sections::record(plan, self, &observed, &sink.room.touched);
         }
         sink.room.touched.clear();
         if !sink.milestones.is_empty() || !sink.halted.is_empty() {

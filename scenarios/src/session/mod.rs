@@ -38,7 +38,7 @@ mod reigns;
 mod reports;
 mod rest;
 mod run;
-mod sections;
+pub(crate) mod sections;
 mod storage;
 mod vacancies;
 mod view_cache;
@@ -63,8 +63,8 @@ use crate::nemesis::Kind;
 use crate::report::{NarratedReport, Report};
 use crate::trace::TraceEvent;
 use crate::view::{
-    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, IncidentView, LogLine,
-    OperationView, View, Window,
+    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, HighlightView,
+    IncidentView, LogLine, OperationView, ProtocolSection, View, Window,
 };
 
 /// What a person did to a run that the scenario did not.
@@ -154,6 +154,35 @@ pub trait Session: Send {
 
     /// What can be seen now.
     fn view(&self, window: Window) -> View;
+
+    /// What only this run's family of protocols has to show, the most important first. `key` is the selected key; by default, that of
+    /// the latest operation.
+    fn protocol_sections(&self, _key: Option<&str>) -> Vec<ProtocolSection> {
+        let window = Window {
+            logs: true,
+            ..Window::plain(self.now(), self.now())
+        };
+        self.view(window)
+            .sections
+            .into_iter()
+            .map(Into::into)
+            .collect()
+    }
+
+    /// Keeps track of past events for sections from now on, as [`Keep::Everything`] does. Call it at the start of a run whose sections or
+    /// report will be needed: otherwise each of those calls may have to replay the run.
+    fn record_sections(&mut self) {}
+
+    /// The moments so far that are worth a look although they are no anomalies. Empty unless the session was opened with
+    /// [`Keep::Everything`].
+    fn highlights(&self) -> Vec<Arc<HighlightView>> {
+        Vec::new()
+    }
+
+    /// What each replica stores under a key, in words; `None` where that is not known. Empty for a large cluster.
+    fn stored_values(&self, _key: &str) -> Vec<Option<String>> {
+        Vec::new()
+    }
 
     /// The space-time diagram up to now. It has messages only with [`Keep::Everything`].
     fn diagram(&self, _query: &DiagramQuery) -> DiagramView {

@@ -8,6 +8,7 @@ use seedbed_sim::{
     WorldSpec,
 };
 
+use super::sections::recorder::Recorder;
 use crate::file::model::Scenario;
 
 /// A protocol that sessions can run: a replicated key-value store whose clients are processes, and which lets itself
@@ -58,6 +59,12 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
     /// A note as a line of a report's story: the rest of a sentence in the present tense that begins with the node's name, such as
     /// `removes the tombstone of x`. Returns `None` for routine notes, which the story omits.
     fn milestone(_: &Self::Note, _name: &dyn Fn(NodeId) -> String) -> Option<String> {
+        None
+    }
+
+    /// The observer that builds its sections about past events, if it has any.
+    #[doc(hidden)]
+    fn recorder() -> Option<Box<dyn Recorder<Self>>> {
         None
     }
 

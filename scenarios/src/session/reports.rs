@@ -8,7 +8,7 @@ use super::lifecycle::Lifecycle;
 use super::logs;
 use super::plan::Plan;
 use super::protocol::Hosted;
-use super::sections::sections;
+use super::sections::charts;
 use super::storage::replicas_seen;
 use super::view_cache::ViewCache;
 use super::warnings::of_scenario;
@@ -140,9 +140,7 @@ pub(super) fn report<P: Hosted>(plan: &Plan, core: &Core<P>, telling: Telling) -
     report.warnings.extend_from_slice(&core.changes.warnings);
     report.apart = core.apart.measured(core.world.now()).map(ApartReport::new);
     match telling {
-        Telling::Explained => {
-            report.with_sections(&sections(plan, core, &mut ViewCache::default()))
-        }
+        Telling::Explained => report.with_sections(&charts(plan, core, &mut ViewCache::default())),
         Telling::AsFound => report,
     }
 }

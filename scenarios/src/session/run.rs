@@ -18,6 +18,7 @@ use super::narration::narrated_report;
 use super::plan::Plan;
 use super::protocol::Hosted;
 use super::reports::{Telling, report};
+use super::sections::{self, recorder::Recording};
 use super::storage::look;
 use super::view_cache::ViewCache;
 use super::{Asked, Injection, Session, event_text, events, judgement, views};
@@ -27,8 +28,8 @@ use crate::nemesis::{self, Kind};
 use crate::report::{NarratedReport, Report};
 use crate::trace::TraceEvent;
 use crate::view::{
-    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, IncidentView, LogLine,
-    OperationView, View, Window,
+    AnomalyView, CausalityView, ClusterView, DiagramQuery, DiagramView, HighlightView,
+    IncidentView, LogLine, OperationView, ProtocolSection, View, Window,
 };
 
 /// A seek of at most so many steps back is likely to be repeated.
@@ -123,6 +124,32 @@ impl<P: Hosted> Run<P> {
                 .pass(self.core.step, || Core::clone(&self.core));
         }
         stepped
+    }
+
+    /// A fork that records sections; `None` if this run does, or its protocol has no recorder.
+    fn with_recorder(&self) -> Option<Self> {
+        let recorder = P::recorder().filter(|_| self.core.recording.is_none())?;
+        let mut core = Core::clone(self.checkpoints.last(|_, _| false).1);
+        core.recording = Some(Recording::new(recorder));
+        let mut fork = Self {
+            checkpoints: Checkpoints::only(core.clone()),
+            core: Arc::new(core),
+            ..self.clone()
+        };
+        fork.seek(self.core.step);
+        if self.core.is_over() {
+            fork.run_to_end();
+        } else if self.core.waited {
+            fork.run_until(self.now());
+        }
+        Some(fork)
+    }
+
+    /// A fork at the end of the run, with its sections.
+    fn recorded_to_end(&self) -> Self {
+        let mut end = self.with_recorder().unwrap_or_else(|| self.clone());
+        end.run_to_end();
+        end
     }
 
     /// Goes to the last checkpoint for which `is_before` holds, if the way back leads over it or it is much nearer to the goal.
@@ -274,12 +301,40 @@ impl<P: Hosted> Session for Run<P> {
     }
 
     fn view(&self, window: Window) -> View {
+        if window.logs
+            && let Some(fork) = self.with_recorder()
+        {
+            return fork.view(window);
+        }
         views::view(
             &self.plan,
             &self.core,
             window,
             Arc::make_mut(&mut self.view_cache.borrow_mut()),
         )
+    }
+
+    fn protocol_sections(&self, key: Option<&str>) -> Vec<ProtocolSection> {
+        if let Some(fork) = self.with_recorder() {
+            return fork.protocol_sections(key);
+        }
+        let mut cache = self.view_cache.borrow_mut();
+        sections::sections(&self.plan, &self.core, key, Arc::make_mut(&mut cache))
+    }
+
+    fn record_sections(&mut self) {
+        if let Some(fork) = self.with_recorder() {
+            *self = fork;
+        }
+    }
+
+    fn highlights(&self) -> Vec<Arc<HighlightView>> {
+        let recording = self.core.recording.iter();
+        recording.flat_map(|it| &it.highlights).cloned().collect()
+    }
+
+    fn stored_values(&self, key: &str) -> Vec<Option<String>> {
+        sections::stored_values(&self.plan, &self.core, key)
     }
 
     fn diagram(&self, query: &DiagramQuery) -> DiagramView {
@@ -350,14 +405,12 @@ impl<P: Hosted> Session for Run<P> {
     }
 
     fn report(&self) -> Report {
-        let mut end = self.clone();
-        end.run_to_end();
+        let end = self.recorded_to_end();
         report(&end.plan, &end.core, Telling::Explained)
     }
 
     fn narrated_report(&self) -> NarratedReport {
-        let mut end = self.clone();
-        end.run_to_end();
+        let end = self.recorded_to_end();
         narrated_report(&end.plan, &end.core)
     }
 

@@ -10,7 +10,7 @@ use super::faults::FaultEntry;
 use super::judgement::{expectation_views, findings};
 use super::plan::Plan;
 use super::protocol::Hosted;
-use super::sections::sections;
+use super::sections::charts;
 use super::view_cache::ViewCache;
 use super::{event_text, logs};
 use crate::history::{Completion, Function, Operation, OperationId, Value, without_padding};
@@ -59,7 +59,7 @@ pub(super) fn view<P: Hosted>(
         log: latest_log_lines(plan, core, window),
         storage: super::insides::views(plan, core, window),
         sections: match window.logs {
-            true => sections(plan, core, cache),
+            true => charts(plan, core, cache),
             false => Vec::new(),
         },
         expectations: expectation_views(plan, core),

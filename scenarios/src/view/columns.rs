@@ -25,6 +25,16 @@ pub struct Columns {
     count: usize,
     /// The places that are shown and how many columns each has; `None`: they are thousandths.
     counted: Option<(Shown, usize)>,
+    scaling: Scaling,
+}
+
+/// How thousandths fall on columns.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Scaling {
+    /// Every box gets a column, and a gap separates it from a neighbour of its kind.
+    Boxes,
+    /// A column shows the same place in all rows: its middle, or this marked place if that lies in it.
+    Samples(Option<u64>),
 }
 
 impl PartKind {
@@ -64,6 +74,10 @@ impl SectionView {
         Columns {
             count: counted.map_or(room, |(shown, wide)| shown.count() as usize * wide),
             counted,
+            scaling: match longest {
+                0 => Scaling::Samples(self.marks.first().map(|it| it.at)),
+                _ => Scaling::Boxes,
+            },
         }
     }
 }
@@ -74,6 +88,7 @@ impl Columns {
         Self {
             count,
             counted: None,
+            scaling: Scaling::Boxes,
         }
     }
 
@@ -99,11 +114,30 @@ impl Columns {
 
     /// The characters of a row.
     pub fn cells(self, row: &RowView) -> Vec<Cell> {
-        match self.counted {
-            None => scaled_cells(row, self.count),
-            Some((shown, wide)) => counted_cells(row, shown, wide),
+        match (self.counted, self.scaling) {
+            (None, Scaling::Boxes) => scaled_cells(row, self.count),
+            (None, Scaling::Samples(mark)) => sampled_cells(row, self.count, mark),
+            (Some((shown, wide)), _) => counted_cells(row, shown, wide),
         }
     }
+}
+
+fn sampled_cells(row: &RowView, columns: usize, mark: Option<u64>) -> Vec<Cell> {
+    let cell = |column: usize| {
+        let middle = ((2 * column + 1) * 500 / columns) as u64;
+        let place = mark
+            .filter(|it| scaled(*it, columns) == column)
+            .unwrap_or(middle);
+        let part = row
+            .parts
+            .iter()
+            .find(|it| (it.from..it.to).contains(&place));
+        Cell {
+            sign: part.map_or('·', |it| it.kind.sign()),
+            kind: part.map(|it| it.kind),
+        }
+    };
+    (0..columns).map(cell).collect()
 }
 
 /// Each place by itself. Places behind the last box have no characters, so that a note can follow.

@@ -1,8 +1,4 @@
-//! Sections: what only some families of protocols have to look at.
-//!
-//! Every replica has a state, positions and storage, and views have fields for those. Logs that can part, the ring of a
-//! leaderless cluster, hints, and conflicting versions are another matter: each belongs to a few families. They are *sections* of
-//! the view, all of one shape, so that whoever draws one draws all of them:
+//! Charts: the kind of [section](super::ProtocolSection) that consists of rows of boxes along one axis, with facts below them.
 //!
 //! ```text
 //!   Logs · they part after entry 2                      title, and a line beside it
@@ -12,21 +8,10 @@
 //!   follower-1    1122  leads
 //!   leader        parked: order-17 = two books          facts: name, value
 //! ```
-//!
-//! # Who makes them
-//!
-//! Replicas say what they have, as plain data of their protocol (`Inspect::sections`); a session puts what they say beside each
-//! other, a row a node (`scenarios/src/session/sections.rs`). Logs have a maker of their own, since what is to be seen of them is
-//! how they compare.
-//!
-//! # Who draws them
-//!
-//! One panel of the lab, one part of the report (`scenarios/src/report/sections.rs`) and one picture
-//! (`scenarios/src/draw/sections.rs`). None of them knows any section by name.
 
 use super::boxes::{BarsView, FactView, PartView};
 
-/// Something that only some families of protocols have to look at.
+/// A section in the form of a chart.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SectionView {
     /// What it is, in a word or two: `Logs`.

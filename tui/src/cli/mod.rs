@@ -299,6 +299,7 @@ fn report(
     };
     crash::watch(&source.name, seed);
     let mut session = session::open(&source.name, source.scenario.clone(), Seed(seed), keep);
+    session.record_sections();
     session.run_to_end();
     let report = session.narrated_report();
     if let Some((file, format)) = trace {

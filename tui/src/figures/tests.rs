@@ -117,7 +117,15 @@ fn diagram(run: &dyn Session, columns: u16, rows: u16) -> Drawing {
 fn cluster(run: &dyn Session, columns: u16, rows: u16) -> Drawing {
     let view = run.view(Window::plain(run.now(), run.now()));
     Drawing::new(columns, rows, |area, buffer| {
-        cluster::draw(Theme::Mono, &view, &run.cluster(), NodeId(0), area, buffer)
+        cluster::draw(
+            Theme::Mono,
+            &view,
+            &run.cluster(),
+            &[],
+            NodeId(0),
+            area,
+            buffer,
+        )
     })
 }
 

@@ -219,6 +219,7 @@ fn outcome(finished: &dyn Session) -> Outcome {
     }
     Outcome {
         incidents,
+        highlights: finished.highlights(),
         witnesses,
         warnings: experiment::ineffective_changes(finished).to_vec(),
         expectations: view.expectations,
@@ -235,6 +236,12 @@ pub(super) fn plain_view(session: &dyn Session) -> Box<View> {
 }
 
 pub(super) fn answer(session: &dyn Session, query: &Query) -> Reply {
+    let operations = query.operations.fetch(session.operation_count(), |index| {
+        session.operation_view(index)
+    });
+    let selected = operations.at(query.operations.cursor).cloned();
+    let latest = || session.operation_view(session.operation_count().checked_sub(1)?);
+    let key = selected.or_else(latest).map(|it| it.key);
     let snapshot = Snapshot {
         digest: session.digest(),
         diagram: query
@@ -247,9 +254,17 @@ pub(super) fn answer(session: &dyn Session, query: &Query) -> Reply {
         } else {
             Default::default()
         },
-        operations: query.operations.fetch(session.operation_count(), |index| {
-            session.operation_view(index)
-        }),
+        sections: if query.sections {
+            session.protocol_sections(key.as_deref())
+        } else {
+            Vec::new()
+        },
+        values: match &key {
+            Some(key) if query.cluster => session.stored_values(key),
+            _ => Vec::new(),
+        },
+        key,
+        operations,
         trace: query.trace.fetch(session.event_count() as usize, |index| {
             session.event_line(event_at(index))
         }),

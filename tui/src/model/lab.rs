@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use seedbed_scenarios::experiment::Variant;
 use seedbed_scenarios::view::{
-    ComparisonView, ExpectationView, ExplanationView, FaultView, IncidentView, NodeView,
-    OperationView, SettingView, SweepView, View,
+    ComparisonView, ExpectationView, ExplanationView, FaultView, HighlightView, IncidentView,
+    NodeView, OperationView, SettingView, SweepView, View,
 };
 use seedbed_sim::{EventId, Instant, NodeId, Span};
 
@@ -71,6 +71,8 @@ pub struct Lab {
 pub struct Outcome {
     /// What goes wrong, in order.
     pub incidents: Vec<Arc<IncidentView>>,
+    /// Other moments that are worth a look, in order.
+    pub highlights: Vec<Arc<HighlightView>>,
     /// How many events it has.
     pub events: u64,
     /// How many operations succeed.

@@ -4,7 +4,8 @@
 use std::sync::Arc;
 
 use seedbed_scenarios::view::{
-    AnomalyView, ClusterView, DiagramQuery, DiagramView, LogLine, OperationView, Window,
+    AnomalyView, ClusterView, DiagramQuery, DiagramView, LogLine, OperationView, ProtocolSection,
+    Window,
 };
 
 use super::{Lab, Model};
@@ -20,6 +21,8 @@ pub struct Query {
     pub diagram: Option<DiagramQuery>,
     /// Whether the cluster is shown.
     pub cluster: bool,
+    /// Whether the protocol's sections are shown.
+    pub sections: bool,
     /// For the list of operations.
     pub operations: RowsQuery,
     /// For the trace.
@@ -57,6 +60,12 @@ pub struct Snapshot {
     pub diagram: DiagramView,
     /// The picture of the cluster.
     pub cluster: ClusterView,
+    /// The protocol's sections.
+    pub sections: Vec<ProtocolSection>,
+    /// The key of the selected operation, or else of the latest.
+    pub key: Option<String>,
+    /// What each replica stores under that key.
+    pub values: Vec<Option<String>>,
     /// Operations.
     pub operations: Rows<OperationView>,
     /// Events.
@@ -80,7 +89,6 @@ impl Query {
                     .map_or(1, |area| area.width.saturating_sub(GUTTER).max(1)),
                 storage: inside(PanelId::Storage)
                     .map_or([None; 2], |area| panels::stores(lab, area.width)),
-                logs: inside(PanelId::Sections).is_some(),
                 ..Window::plain(from, to)
             },
             diagram: inside(PanelId::Diagram).map(|area| DiagramQuery {
@@ -94,6 +102,7 @@ impl Query {
                 node: (lab.node > 0).then(|| lab.selected_node().id),
             }),
             cluster: inside(PanelId::Cluster).is_some(),
+            sections: inside(PanelId::Sections).is_some(),
             operations: rows(PanelId::Operations),
             trace: rows(PanelId::Trace),
         }

@@ -7,6 +7,7 @@ use crate::canvas::{Canvas, Target};
 use crate::figures::{Hit, cluster, diagram};
 use crate::menus::MenuKind;
 use crate::model::{Command, Goal, Lab};
+use crate::text;
 
 pub(super) const DIAGRAM: Panel = Panel {
     id: PanelId::Diagram,
@@ -38,7 +39,12 @@ pub(super) const CLUSTER: Panel = Panel {
     title: "Cluster",
     about: "The nodes, their links and the messages on them, as they are now. Click a node to select it, or a link or message to change it.",
     legend: || cluster::LEGEND.to_vec(),
-    aside: selection,
+    aside: |lab| match &lab.snapshot.key {
+        Some(key) if lab.snapshot.values.iter().any(Option::is_some) => {
+            format!("values of {} · {}", text::fit(key, 24), selection(lab))
+        }
+        _ => selection(lab),
+    },
     line_count: |_, lab, _| lab.view.nodes.len(),
     draw: |_, lab, area, canvas| {
         let selected = lab.selected_node().id;
@@ -46,6 +52,7 @@ pub(super) const CLUSTER: Panel = Panel {
             canvas.theme,
             &lab.view,
             &lab.snapshot.cluster,
+            &lab.snapshot.values,
             selected,
             area,
             canvas.buffer,

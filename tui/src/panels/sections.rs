@@ -1,24 +1,18 @@
-//! What only some families of protocols have to look at, whatever it is: logs that can part, a ring, hints, conflicts.
+//! The sections of a protocol's family, whatever they are: quorums, conflicts, versions, logs, a ring.
 //!
-//! ```text
-//!   from entry 1     ▼ from entry 3 on they differ      places and marks
-//!   leader         111   down                           rows of boxes; one without a name belongs to the row above it
-//!                    × follower-1 does not have …
-//!   follower-1     1122  leads
-//!   leader         parked: order-17 = two books         facts
-//!   Hints · 2 writes wait                               the next section
-//! ```
-//!
-//! The frame has the title of the first section that is shown. `b` puts the next one there.
+//! The frame has the title of the first section, and `b` puts the next one there. A table that comes first is cut to the panel's height, so
+//! that its latest rows stay in view while the run plays. Scrolling or zooming shows all of its rows.
 
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
-use seedbed_scenarios::view::{Columns, PlacesView, RowView, SectionView};
+use seedbed_scenarios::view::{
+    Columns, PlacesView, ProtocolSection, RowView, SectionKind, SectionView, TableCell, Tone,
+};
 
 use super::boxes::{self, Label};
 use super::{Panel, PanelId, scroll};
 use crate::canvas::Canvas;
-use crate::model::{Lab, Model};
+use crate::model::{Lab, List, Model};
 use crate::text;
 use crate::theme::Tint;
 
@@ -30,11 +24,16 @@ pub(super) const PANEL: Panel = Panel {
         vec![
             ("1122", "in a log, an entry each, as the digit of its epoch"),
             (
-                "312",
-                "in a quorum, the replicas in the order in which they answered",
+                "n, w, r",
+                "the replicas of a key, and how many must answer a write and a read",
             ),
+            (
+                "✓ late ✗",
+                "an answer that counted, one that was not waited for, and none",
+            ),
+            ("→", "how a replica that was behind caught up"),
             ("▼", "a position worth noting, such as where logs diverge"),
-            ("legend", "each section's last line explains its own boxes"),
+            ("legend", "each section ends with the meaning of its marks"),
         ]
     },
     aside,
@@ -57,29 +56,31 @@ pub(super) fn title(lab: &Lab) -> Option<&str> {
 }
 
 fn aside(lab: &Lab) -> String {
-    let aside = in_order(lab).next().map(|section| section.aside.clone());
-    let aside = aside.unwrap_or_default();
-    match (in_order(lab).count(), aside.is_empty()) {
-        (0 | 1, _) => aside,
-        (count, true) => format!("1 of {count}, b shows the next"),
-        (count, false) => format!("1 of {count}, b shows the next · {aside}"),
+    let summary = in_order(lab).next().map_or("", |section| &section.summary);
+    match in_order(lab).nth(1) {
+        Some(next) => format!("{summary} · b: {}", next.title),
+        None => summary.to_owned(),
     }
 }
 
 /// The sections, beginning with the one that was chosen.
-fn in_order(lab: &Lab) -> impl Iterator<Item = &SectionView> {
-    let sections = &lab.view.sections;
+fn in_order(lab: &Lab) -> impl Iterator<Item = &ProtocolSection> {
+    let sections = &lab.snapshot.sections;
     let first = lab.section % sections.len().max(1);
     sections.iter().cycle().skip(first).take(sections.len())
 }
 
 fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
-    if lab.view.sections.is_empty() {
+    let Some(section) = in_order(lab).next() else {
         let words = match lab.view.step {
             0 => "The nodes have not started yet.",
             _ => "This protocol has no view of its own.",
         };
         return canvas.text(area, 0, words, Tint::Dim);
+    };
+    let is_chart = matches!(section.kind, SectionKind::Chart(_));
+    if !is_chart && !lab.zoomed && *lab.list(PanelId::Sections) == List::default() {
+        return draw_cut(model, lab, section, area, canvas);
     }
     let (lines, room) = (lines(model, lab, area.width), usize::from(area.height));
     let first = scroll(lab, PanelId::Sections, lines.len(), room);
@@ -89,34 +90,115 @@ fn draw(model: &Model, lab: &Lab, area: Rect, canvas: &mut Canvas<'_>) {
     canvas.more(area, first..first + room, lines.len());
 }
 
+/// Draws the rows of a table that fit, and the sections that fit whole below it. Notes that do not fit go on the frame.
+fn draw_cut(
+    model: &Model,
+    lab: &Lab,
+    section: &ProtocolSection,
+    area: Rect,
+    canvas: &mut Canvas<'_>,
+) {
+    let (width, room) = (usize::from(area.width), usize::from(area.height));
+    let (mut lines, omitted_rows) = table_lines(model, section, width, room);
+    let notes = note_lines(model, section, width);
+    if omitted_rows == 0 && lines.len() + notes.len() <= room {
+        lines.extend(notes);
+        for next in in_order(lab).skip(1) {
+            let more = titled_lines(model, next, width);
+            if lines.len() + more.len() > room {
+                break;
+            }
+            lines.extend(more);
+        }
+    } else {
+        let omitted = (omitted_rows > 0)
+            .then(|| format!("↑ {}", text::counted(omitted_rows, "more row", "more rows")));
+        let mut footer = String::new();
+        for part in omitted.iter().chain(&section.notes) {
+            if text::width(&footer) + text::width(part) + 3 <= width {
+                footer += &format!("{} {part} ", if footer.is_empty() { "" } else { "·" });
+            }
+        }
+        let frame = Rect::new(area.x, area.bottom(), text::width(&footer) as u16, 1);
+        canvas.text(frame, 0, &footer, Tint::Dim);
+    }
+    for (row, line) in (0..area.height).zip(&lines) {
+        canvas.put(area, row, line);
+    }
+}
+
 /// The lines of all sections that match the search.
 fn lines(model: &Model, lab: &Lab, width: u16) -> Vec<Line<'static>> {
     let mut lines = Vec::new();
-    for section in in_order(lab) {
-        if !lines.is_empty() {
-            lines.extend([Line::default(), heading(model, section)]);
-        }
-        lines.extend(section_lines(model, section, usize::from(width)));
+    for (index, section) in in_order(lab).enumerate() {
+        let draw = if index == 0 {
+            section_lines
+        } else {
+            titled_lines
+        };
+        lines.extend(draw(model, section, usize::from(width)));
     }
     let pattern = PanelId::Sections.pattern(lab);
     lines.retain(|line| pattern.is_empty() || pattern.matches(&[&line.to_string()]));
     lines
 }
 
-fn heading(model: &Model, section: &SectionView) -> Line<'static> {
-    let title = Span::styled(section.title.clone(), model.theme.style(Tint::Strong));
-    let aside = match section.aside.is_empty() {
-        true => String::new(),
-        false => format!(" · {}", section.aside),
+/// An empty line, the section's heading, and the section.
+fn titled_lines(model: &Model, section: &ProtocolSection, width: usize) -> Vec<Line<'static>> {
+    let mut heading = vec![(section.title.clone(), Tint::Strong)];
+    if !section.summary.is_empty() {
+        heading.push((format!(" · {}", section.summary), Tint::Dim));
+    }
+    let mut lines = vec![Line::default(), model.theme.line(heading)];
+    lines.extend(section_lines(model, section, width));
+    lines
+}
+
+fn section_lines(model: &Model, section: &ProtocolSection, width: usize) -> Vec<Line<'static>> {
+    let mut lines = match &section.kind {
+        SectionKind::Chart(chart) => chart_lines(model, chart, width),
+        _ => table_lines(model, section, width, usize::MAX).0,
     };
-    Line::from(vec![
-        title,
-        Span::styled(aside, model.theme.style(Tint::Dim)),
-    ])
+    lines.extend(note_lines(model, section, width));
+    lines
+}
+
+/// A table or a graph in at most `lines_max` lines, and how many of its rows are left out.
+fn table_lines(
+    model: &Model,
+    section: &ProtocolSection,
+    width: usize,
+    lines_max: usize,
+) -> (Vec<Line<'static>>, usize) {
+    let tint = |tone| match tone {
+        Tone::Quiet => Tint::Dim,
+        Tone::Good => Tint::Good,
+        Tone::Warning => Tint::Doubtful,
+        Tone::Bad => Tint::Bad,
+        _ => Tint::Plain,
+    };
+    let table = section.to_table().unwrap_or_default();
+    let table = table.lines(width, lines_max, &text::width);
+    let line = |pieces: Vec<TableCell>| {
+        model
+            .theme
+            .line(pieces.into_iter().map(|it| (it.text, tint(it.tone))))
+    };
+    (
+        table.lines.into_iter().map(line).collect(),
+        table.omitted_rows,
+    )
+}
+
+fn note_lines(model: &Model, section: &ProtocolSection, width: usize) -> Vec<Line<'static>> {
+    let lines = text::wrap(&section.notes.join(" · "), width).into_iter();
+    lines
+        .map(|it| model.theme.line([(it, Tint::Dim)]))
+        .collect()
 }
 
 /// Rows come first, then facts, then what boxes stand for.
-fn section_lines(model: &Model, section: &SectionView, width: usize) -> Vec<Line<'static>> {
+fn chart_lines(model: &Model, section: &SectionView, width: usize) -> Vec<Line<'static>> {
     let rows = section.bars.rows.iter().map(|row| text::width(&row.name));
     let facts = section.facts.iter().map(|fact| text::width(&fact.label));
     let name = rows.chain(facts).max().unwrap_or(0);

@@ -93,7 +93,8 @@ fn shore() -> SectionView {
 /// The panel on a screen of this size, after these keys.
 fn panel(size: Size, sections: &[SectionView], keys: &str) -> String {
     let mut driven = Driven::at("ddia/5-3", 100, size);
-    driven.type_keys(keys).lab_mut().view.sections = sections.to_vec();
+    driven.type_keys(keys).lab_mut().snapshot.sections =
+        sections.iter().cloned().map(Into::into).collect();
     driven.focused()
 }
 
@@ -103,7 +104,7 @@ fn a_section_that_no_family_has_is_drawn_by_the_panel() {
     insta::assert_snapshot!("sections_large", panel(LARGE, &both, "9"));
     insta::assert_snapshot!("sections_small", panel(SMALL, &both, "9"));
     let next = panel(SMALL, &both, "9b");
-    assert!(next.contains("9 Shore · 1 of 2"), "{next}");
+    assert!(next.contains("9 Shore · b: Tides"), "{next}");
 }
 
 #[test]

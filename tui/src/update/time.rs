@@ -46,9 +46,11 @@ pub(super) fn act(model: &mut Model, action: TimeAction) -> Reaction {
         T::MillisBack(millis) => goal_at(now - Span::from_millis(millis.into())),
         T::ToStart => Goal::Step(0),
         T::ToEnd => Goal::End,
+        T::NextAnomaly | T::PreviousAnomaly if lab.incidents().is_empty() => {
+            return show_highlight(model, action == T::NextAnomaly);
+        }
         T::NextAnomaly => {
             match incident_here(lab).map_or(lab.incidents_passed(), |here| here + 1) {
-                _ if lab.incidents().is_empty() => return no_anomalies(model),
                 next if next < lab.incidents().len() => return show_incident(model, next),
                 _ => {
                     return Err(
@@ -137,6 +139,29 @@ pub(super) fn announce_incident(model: &mut Model) {
         let text = format!("! {} (w asks why): {}", incident.title, incident.summary);
         model.notify(Tint::Bad, text);
     }
+}
+
+/// In a run without anomalies, goes to the next or the previous highlight, such as a stale answer or a repair.
+fn show_highlight(model: &mut Model, is_forward: bool) -> Reaction {
+    let lab = lab(model)?;
+    let (all, now) = (
+        lab.outcome.as_ref().map_or(&[][..], |it| &it.highlights),
+        lab.view.events,
+    );
+    let found = if is_forward {
+        all.get(all.partition_point(|it| it.event.0 <= now))
+    } else {
+        all[..all.partition_point(|it| it.event.0 < now)].last()
+    };
+    let Some(highlight) = found.cloned().filter(|_| lab.breakdown().is_none()) else {
+        return no_anomalies(model);
+    };
+    let effects = travel(lab, Goal::Event(highlight.event));
+    model.notify(
+        Tint::Doubtful,
+        format!("{}: {}", highlight.title, highlight.summary),
+    );
+    effects
 }
 
 /// Good news, unless the run broke off before it could show any.

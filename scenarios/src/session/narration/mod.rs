@@ -14,6 +14,8 @@ use super::milestones::{Milestone, MilestoneSeries};
 use super::plan::Plan;
 use super::protocol::Hosted;
 use super::reports::{Telling, report};
+use super::sections::sections;
+use super::view_cache::ViewCache;
 use crate::file::model::{ChangeAction, Client};
 use crate::history::without_padding;
 use crate::measures::grouped;
@@ -44,7 +46,12 @@ pub(super) fn narrated_report<P: Hosted>(plan: &Plan, core: &Core<P>) -> Narrate
     }
     story.sort_by_key(StoryLine::at);
     let is_generated = |session: usize| plan.scenario.clients[session].load.is_some();
-    NarratedReport::new(report, history, story, &is_generated)
+    let mut sections = sections(plan, core, None, &mut ViewCache::default());
+    sections.retain(|it| it.is_reported);
+    NarratedReport {
+        protocol_sections: sections,
+        ..NarratedReport::new(report, history, story, &is_generated)
+    }
 }
 
 /// What a story calls the user of a client.

@@ -29,6 +29,10 @@ pub const LEGEND: &[(&str, &str)] = &[
     ),
     ("e2", "the latest epoch that the node knows"),
     ("@17", "log entries applied"),
+    (
+        "\"v2\"",
+        "what it stores under the key of the selected operation",
+    ),
     ("↓3", "entries behind the leader"),
     ("q4", "messages waiting in the inbox"),
     ("◷+5 ms", "the error of the node's clock"),
@@ -51,11 +55,12 @@ pub const LEGEND: &[(&str, &str)] = &[
     ("‖a", "a message held by a cut"),
 ];
 
-/// Draws the cluster inside `area`, and returns what can be clicked.
+/// Draws the cluster inside `area`, and returns what can be clicked. `values` says what each replica stores under the selected key.
 pub fn draw(
     theme: Theme,
     view: &View,
     cluster: &ClusterView,
+    values: &[Option<String>],
     selected: NodeId,
     area: Rect,
     buffer: &mut Buffer,
@@ -89,9 +94,10 @@ pub fn draw(
             Tint::Strong,
         );
     }
+    let value = |node: NodeId| values.get(node.index())?.as_deref();
     for node in &layout.nodes {
         if let Some(card) = layout.card(node.id) {
-            draw_card(&mut canvas, cluster, node, card, selected);
+            draw_card(&mut canvas, cluster, node, value(node.id), card, selected);
         }
     }
     let key = Key::new(
@@ -114,7 +120,11 @@ pub fn draw(
             .is_none_or(|it| it.detail > Detail::Lines)
     {
         let mut pieces = vec![(format!("{}:", node.name), Tint::Accent)];
-        pieces.extend(status(node, &cluster.members[selected.index()]));
+        pieces.extend(status(
+            node,
+            &cluster.members[selected.index()],
+            value(selected),
+        ));
         pieces.extend(warnings(node));
         at.x += draw_pieces(&mut canvas, at, &pieces, end - at.x) + 2;
     }
@@ -128,6 +138,7 @@ fn draw_card(
     canvas: &mut Canvas<'_>,
     cluster: &ClusterView,
     node: &NodeView,
+    value: Option<&str>,
     card: Card,
     selected: NodeId,
 ) {
@@ -182,7 +193,7 @@ fn draw_card(
         ),
     ];
     let (mut status, mut warnings) = (
-        status(node, &cluster.members[node.id.index()]),
+        status(node, &cluster.members[node.id.index()], value),
         warnings(node),
     );
     if detail == Detail::Lines {
@@ -203,13 +214,14 @@ fn draw_card(
     }
 }
 
-/// Role, epoch and position.
-fn status(node: &NodeView, member: &MemberView) -> Vec<(String, Tint)> {
+/// Role, epoch, position and value.
+fn status(node: &NodeView, member: &MemberView, value: Option<&str>) -> Vec<(String, Tint)> {
     let (word, tint) = node_word(node);
     let mut pieces = vec![(word.to_owned(), tint)];
     pieces.extend(member.epoch.map(|it| (format!("e{it}"), Tint::Plain)));
     let keys = || {
         node.keys
+            .filter(|_| value.is_none())
             .map(|it| format!("{it} key{}", if it == 1 { "" } else { "s" }))
     };
     pieces.extend(
@@ -219,6 +231,7 @@ fn status(node: &NodeView, member: &MemberView) -> Vec<(String, Tint)> {
             .or_else(keys)
             .map(|it| (it, Tint::Plain)),
     );
+    pieces.extend(value.map(|it| (it.to_owned(), Tint::Strong)));
     pieces
 }
 

@@ -1,4 +1,4 @@
-//! The sections of a view at one moment: what only some families of protocols have to look at, such as logs that have parted.
+//! A chart: rows of boxes along one axis, such as logs that have diverged.
 //!
 //! ```text
 //!   Logs  each entry by its epoch; they part after entry 2
@@ -10,13 +10,11 @@
 //!   leader  parked: order-17 = two books               facts
 //! ```
 
-use super::canvas::{Anchor, Area, Canvas, Point, width, wrap};
-use super::page::{Picture, heading};
-use super::picture::{MARGIN, TEXT_SIZE, WIDE};
-use crate::view::{PartKind, PartView, RowView, SectionView, Shown, View};
+use super::super::canvas::{Anchor, Area, Canvas, Point, width, wrap};
+use super::super::picture::{MARGIN, TEXT_SIZE, WIDE};
+use super::LINE;
+use crate::view::{PartKind, PartView, PlacesView, RowView, SectionView, Shown};
 
-/// The first section begins here.
-const TOP: f64 = 86.0;
 const RIGHT: f64 = WIDE - MARGIN;
 /// From the title of a section to its first row: room for the numbers of places, and for the words of marks.
 const ABOVE_ROWS: f64 = 34.0;
@@ -28,53 +26,39 @@ const GAP: f64 = 6.0;
 const HIGH: f64 = 24.0;
 const LOW: f64 = 12.0;
 const ROW_GAP: f64 = 10.0;
-const LINE: f64 = 17.0;
 /// Names take so much room at the most.
 const NAMES_MAX: f64 = 240.0;
 
-/// The sections of a view that was asked for them.
-pub(super) fn draw(view: &View) -> Picture {
-    let mut canvas = Canvas::default();
-    let words = format!("{}, seed {}, at {}", view.scenario, view.seed, view.now);
-    heading(&mut canvas, &view.title, &words);
-    let mut y = TOP;
-    for section in &view.sections {
-        y = Drawing::new(&mut canvas, section, y).draw() + 2.0 * LINE;
-    }
-    if view.sections.is_empty() {
-        let at = Point { x: MARGIN, y };
-        canvas.text("quiet", at, Anchor::Start, NOTHING);
-    }
-    let title = format!("{} ({}, seed {})", view.title, view.scenario, view.seed);
-    Picture::new(&title, description(view), y, canvas)
+/// Draws a chart whose title stands at `top`, and returns where it ends.
+pub(super) fn draw(canvas: &mut Canvas, section: &SectionView, top: f64) -> f64 {
+    Drawing::new(canvas, section, top).draw()
 }
 
-const NOTHING: &str = "This protocol has no view of its own.";
-
-/// What a person hears who can't see the picture.
-fn description(view: &View) -> String {
-    let mut words = format!("{} at {}.", view.scenario, view.now);
-    for section in &view.sections {
-        words.push_str(&format!(" {}", section.title));
-        if !section.aside.is_empty() {
-            words.push_str(&format!(": {}", section.aside));
+/// The rows and facts, for those who can't see the picture.
+pub(super) fn description(section: &SectionView) -> String {
+    let mut words = String::new();
+    for row in &section.bars.rows {
+        if row.name.is_empty() {
+            words.push_str(&format!("; {}", row.note));
+            continue;
         }
-        for row in &section.bars.rows {
-            if row.name.is_empty() {
-                words.push_str(&format!("; {}", row.note));
-                continue;
-            }
-            let parts: Vec<&str> = row.parts.iter().map(|part| &*part.words).collect();
-            let parts = match parts.is_empty() {
-                true => "nothing".to_owned(),
-                false => parts.join(", "),
-            };
-            words.push_str(&format!(". {}, {}: {parts}", row.name, row.note));
+        let mut parts: Vec<&str> = row.parts.iter().map(|part| &*part.words).collect();
+        if section.places == PlacesView::Thousandths {
+            parts.sort_unstable();
+            parts.dedup();
         }
-        for fact in &section.facts {
-            words.push_str(&format!(". {}: {}", fact.label, fact.text));
+        if parts.is_empty() {
+            parts.push("nothing");
         }
-        words.push('.');
+        words.push_str(&format!(
+            ". {}, {}: {}",
+            row.name,
+            row.note,
+            parts.join(", ")
+        ));
+    }
+    for fact in &section.facts {
+        words.push_str(&format!(". {}: {}", fact.label, fact.text));
     }
     words
 }
@@ -118,7 +102,6 @@ impl<'a> Drawing<'a> {
 
     /// Draws the section, and says where it ends.
     fn draw(mut self) -> f64 {
-        self.title();
         let marks = match self.section.marks.is_empty() {
             true => 0.0,
             false => MARK_WORDS,
@@ -130,15 +113,6 @@ impl<'a> Drawing<'a> {
         }
         self.places(first, y);
         self.facts(y + ROW_GAP)
-    }
-
-    fn title(&mut self) {
-        let at = |x| Point { x, y: self.top };
-        let (title, aside) = (&self.section.title, &self.section.aside);
-        let behind = MARGIN + width(title, TEXT_SIZE) * 1.1 + 10.0;
-        self.canvas.text("strong", at(MARGIN), Anchor::Start, title);
-        self.canvas.text("quiet", at(behind), Anchor::Start, aside);
-        self.canvas.end_line();
     }
 
     /// Where a place begins; `None` where it is not shown.
@@ -164,18 +138,21 @@ impl<'a> Drawing<'a> {
             }
         }
         for mark in &self.section.marks {
-            let Some(x) = self.x(mark.at).map(|x| x - GAP / 2.0) else {
+            let Some(x) = self
+                .x(mark.at)
+                .map(|x| x - self.shown.map_or(0.0, |_| GAP / 2.0))
+            else {
                 continue;
             };
             let top = first_row - 26.0;
             let (from, to) = (Point { x, y: top }, Point { x, y: bottom });
             self.canvas.line("anomaly", from, to);
             let at = Point {
-                x: x + 6.0,
+                x: (x + 6.0).min(RIGHT - width(&mark.words, TEXT_SIZE)),
                 y: top + 4.0,
             };
             self.canvas
-                .text("small red", at, Anchor::Start, &mark.words);
+                .text("halo small red", at, Anchor::Start, &mark.words);
         }
         self.canvas.end_line();
     }

@@ -1,4 +1,4 @@
-//! Sections of the view: what replicas say of themselves that only their family has, beside each other.
+//! Charts with a row for each node, made of what the nodes report about themselves.
 //!
 //! ```text
 //!   n0 says  Ring: 0..333, Hints: 2 for n2        Ring            Hints
@@ -7,21 +7,21 @@
 //!                                                  n2 down
 //! ```
 //!
-//! Nothing here knows any title. What has to be compared before there is anything to see has a maker of its own, as logs have.
+//! Nothing here knows any title.
 
 use seedbed_protocols::inspect::{Extent, Places, Section, State};
 use seedbed_sim::NodeId;
 
-use super::core::Core;
-use super::logs;
-use super::plan::Plan;
-use super::protocol::Hosted;
-use super::view_cache::ViewCache;
 use crate::history::{History, without_padding};
 use crate::measures::{Behind, StaleReads};
+use crate::session::core::Core;
+use crate::session::logs;
+use crate::session::plan::Plan;
+use crate::session::protocol::Hosted;
+use crate::session::view_cache::ViewCache;
 use crate::view::{BarsView, FactView, PartKind, PartView, PlacesView, RowView, SectionView};
 
-/// What only the protocol of this run has to look at.
+/// The logs, the stale reads, and a chart for each title that a node reports.
 pub(super) fn sections<P: Hosted>(
     plan: &Plan,
     core: &Core<P>,
@@ -38,18 +38,14 @@ pub(super) fn sections<P: Hosted>(
     let mut sections: Vec<SectionView> = logs.chain(beside_each_other(&nodes)).collect();
     // Asking the family builds its ring, which is too slow for every frame.
     if core.stale_reads.is_some() || shows_stale_reads(plan) {
-        // Beside how quorums went: what they returned.
-        let place = sections.len().min(1);
-        sections.splice(
-            place..place,
-            stale_reads(&core.lifecycle.history, core.stale_reads.as_ref()),
-        );
+        let stale_reads = stale_reads(&core.lifecycle.history, core.stale_reads.as_ref());
+        sections.splice(..0, stale_reads);
     }
     sections
 }
 
 /// Whether the run's protocol has a section of stale reads.
-pub(super) fn shows_stale_reads(plan: &Plan) -> bool {
+pub(in crate::session) fn shows_stale_reads(plan: &Plan) -> bool {
     let family = plan.scenario.cluster.protocol.family();
     family.placement(&plan.scenario).is_some()
 }

@@ -1,0 +1,190 @@
+//! One request to the replicas of a key, as an observer saw it.
+
+use bytes::Bytes;
+use seedbed_protocols::kv::Operation;
+use seedbed_protocols::replication::leaderless::Record;
+use seedbed_sim::{DropReason, Instant, NodeId, Reason};
+
+#[derive(Clone, Debug)]
+pub(super) struct Request {
+    /// When the client sent it.
+    pub(super) at: Instant,
+    /// When the coordinator asked the replicas.
+    pub(super) began_at: Instant,
+    /// A client, or a replica of another cluster.
+    pub(super) caller: NodeId,
+    /// `None` if no coordinator received it.
+    pub(super) coordinator: Option<NodeId>,
+    pub(super) key: Bytes,
+    /// What the client asked for, unless it coordinates the request itself.
+    pub(super) operation: Option<Operation>,
+    pub(super) is_read: bool,
+    /// How many replicas must answer, and the name of that level.
+    pub(super) level: Option<(usize, String)>,
+    pub(super) replicas: Vec<NodeId>,
+    /// What it writes, or what it returned.
+    pub(super) record: Option<Record>,
+    /// For a read: the newest record that any request had written or returned when it began.
+    pub(super) expected: Option<Record>,
+    pub(super) responses: Vec<Response>,
+    pub(super) hints: Vec<Hint>,
+    pub(super) is_met: bool,
+    pub(super) result: RequestResult,
+    /// Whether the coordinator has stopped waiting for answers.
+    pub(super) is_over: bool,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum RequestResult {
+    Waiting,
+    Succeeded,
+    TimedOut,
+    CoordinatorCrashed,
+    /// The coordinator asked no replica.
+    Refused(Reason),
+    NoCoordinator,
+}
+
+/// A node that was asked.
+#[derive(Clone, Debug)]
+pub(super) struct Response {
+    pub(super) node: NodeId,
+    /// The replica that it answers for: itself, unless it is a stand-in.
+    pub(super) replica: NodeId,
+    pub(super) answered_at: Option<Instant>,
+    /// Whether the answer came while the coordinator still needed answers.
+    pub(super) is_counted: bool,
+    pub(super) record: Option<Record>,
+    pub(super) digest: Option<u64>,
+    /// Whether it sent its record because its digest differed.
+    pub(super) digest_differed: bool,
+    pub(super) obstacle: Option<Obstacle>,
+    pub(super) is_stale: bool,
+    /// How the node got what it lacked.
+    pub(super) caught_up: Option<(CatchUp, Instant)>,
+}
+
+/// Why a node did not answer in time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Obstacle {
+    Down,
+    Paused,
+    RequestLost(DropReason),
+    AnswerLost,
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum CatchUp {
+    ReadRepair,
+    Hint,
+    AntiEntropy,
+    Write,
+}
+
+/// A hint that a node keeps for a replica, or has refused.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct Hint {
+    pub(super) replica: NodeId,
+    pub(super) holder: NodeId,
+    pub(super) is_kept: bool,
+}
+
+impl Response {
+    pub(super) fn new(node: NodeId, replica: NodeId) -> Self {
+        Self {
+            node,
+            replica,
+            answered_at: None,
+            is_counted: false,
+            record: None,
+            digest: None,
+            digest_differed: false,
+            obstacle: None,
+            is_stale: false,
+            caught_up: None,
+        }
+    }
+}
+
+impl Request {
+    pub(super) fn response_mut(&mut self, node: NodeId) -> Option<&mut Response> {
+        self.responses.iter_mut().rfind(|it| it.node == node)
+    }
+
+    /// A node's answer has reached the coordinator.
+    pub(super) fn answer(&mut self, node: NodeId, at: Instant) -> Option<&mut Response> {
+        let is_counted = !self.is_met && !self.is_over;
+        let response = self.response_mut(node)?;
+        if response.answered_at.is_none() {
+            (response.answered_at, response.is_counted) = (Some(at), is_counted);
+        }
+        Some(response)
+    }
+
+    /// Marks the answers that lack something of another answer or of an earlier result. Returns the first that it marked.
+    pub(super) fn find_stale_answers(&mut self) -> Option<&Response> {
+        let answers = self.responses.iter().filter_map(|it| it.record.clone());
+        let mut known: Vec<Record> = self.expected.iter().cloned().chain(answers).collect();
+        known.dedup();
+        let mut first = None;
+        for (index, response) in self.responses.iter_mut().enumerate() {
+            if let (None, Some(digest)) = (&response.record, response.digest) {
+                response.record = known.iter().find(|it| it.has_digest(digest)).cloned();
+            }
+            let Some(own) = response.record.as_ref().filter(|_| !response.is_stale) else {
+                continue;
+            };
+            if known
+                .iter()
+                .any(|it| !own.includes(it) && own.content() != it.content())
+            {
+                response.is_stale = true;
+                first = first.or(Some(index));
+            }
+        }
+        first.map(|index| &self.responses[index])
+    }
+
+    /// Whether `record` gives a node what it lacked: the write that it missed, or what its stale answer was missing.
+    pub(super) fn is_caught_up_by(&self, node: NodeId, record: &Record) -> bool {
+        let response = self.responses.iter().rfind(|it| it.node == node);
+        let Some(response) = response.filter(|it| it.caught_up.is_none()) else {
+            return false;
+        };
+        if !self.is_read {
+            let is_missed =
+                response.answered_at.is_none() && response.obstacle != Some(Obstacle::AnswerLost);
+            return is_missed && self.record.as_ref().is_some_and(|it| record.includes(it));
+        }
+        response.is_stale
+            && response
+                .record
+                .as_ref()
+                .is_some_and(|it| !it.includes(record))
+    }
+
+    pub(super) fn has_stale_answer(&self) -> bool {
+        self.responses.iter().any(|it| it.is_stale)
+    }
+
+    pub(super) fn has_repair(&self) -> bool {
+        let is_repaired = |it: &Response| matches!(it.caught_up, Some((CatchUp::ReadRepair, _)));
+        self.is_read && self.responses.iter().any(is_repaired)
+    }
+
+    pub(super) fn has_failed(&self) -> bool {
+        !matches!(
+            self.result,
+            RequestResult::Waiting | RequestResult::Succeeded
+        )
+    }
+
+    pub(super) fn has_hint(&self) -> bool {
+        !self.hints.is_empty() || self.responses.iter().any(|it| it.node != it.replica)
+    }
+
+    /// Whether a table of a long run shows it.
+    pub(super) fn is_notable(&self) -> bool {
+        self.has_stale_answer() || self.has_failed() || self.has_hint()
+    }
+}

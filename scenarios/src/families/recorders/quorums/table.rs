@@ -1,0 +1,476 @@
+//! The quorum table: a row for each request, and a column for each replica.
+//!
+//! ```text
+//!       at  operation on x  replica-1    replica-2  replica-3       result
+//!   200 ms  write "new"     ✓ 2.3 ms     ✓ 2.3 ms   ✗ down          ok
+//!   900 ms  read            late, 40 ms  ✓ "new"    ✓ "old", stale  "new"
+//!                                                   → repaired
+//! ```
+
+use bytes::Bytes;
+use seedbed_protocols::kv::{Content, Operation};
+use seedbed_protocols::replication::leaderless::{Config, Overlap, QuorumSizes, Record};
+use seedbed_sim::{DropReason, NodeId, Reason};
+
+use super::super::{REPLICA_COLUMNS_MAX, columns};
+use super::request::{CatchUp, Obstacle, Request, RequestResult, Response};
+use super::{QuorumLog, RECENT_MAX, State};
+use crate::report::text::plural;
+use crate::session::sections::words::{self, VALUE_CHARS_MAX};
+use crate::view::{
+    ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
+};
+
+/// In a long run, the table shows this many of the latest requests beside the notable ones.
+const LATEST_SHOWN: usize = 3;
+
+pub(super) fn has_cluster_per_site(state: &State<'_>) -> bool {
+    matches!(state.config, Config::Replica(it) if it.settings.cluster_per_site)
+}
+
+pub(super) fn section(log: &QuorumLog, sizes: &QuorumSizes, state: &State<'_>) -> ProtocolSection {
+    let mut counts = log.dropped;
+    log.requests.values().for_each(|it| counts.add(it));
+    let total = (counts.reads + counts.writes) as usize;
+    let shown = shown_requests(log, total);
+    let table = table(&shown, sizes, state);
+    let shows = |mark: &str| {
+        table
+            .rows
+            .iter()
+            .flat_map(|it| &it.cells)
+            .any(|it| it.text.contains(mark))
+    };
+    let legend = [
+        ("✓", "✓ counts toward the quorum"),
+        ("late", "late: not waited for"),
+        ("stale", "stale: lacks a newer write"),
+        ("–", "– not a replica of the key"),
+        (
+            "stand-in",
+            "stand-in: stores the write for a replica, and hands it over later",
+        ),
+    ];
+    let mut notes: Vec<String> = legend
+        .iter()
+        .filter(|it| shows(it.0))
+        .map(|it| it.1.to_owned())
+        .collect();
+    if shown.len() < total {
+        let mut parts = vec![format!(
+            "{} and {} in all",
+            plural(counts.reads, "read"),
+            plural(counts.writes, "write")
+        )];
+        let notable = [
+            (counts.stale, "with a stale answer"),
+            (counts.repaired, "with read repair"),
+            (counts.hinted, "with a hint or stand-in"),
+            (counts.failed, "failed"),
+        ];
+        parts.extend(
+            notable
+                .iter()
+                .filter(|it| it.0 > 0)
+                .map(|it| format!("{} {}", it.0, it.1)),
+        );
+        notes.insert(0, parts.join(", "));
+        notes.push(format!(
+            "not shown: {}",
+            plural((total - shown.len()) as u64, "request")
+        ));
+    }
+    ProtocolSection {
+        notes,
+        is_history: true,
+        is_reported: total > 0,
+        ..ProtocolSection::new("Quorums", summary(sizes, state), SectionKind::Table(table))
+    }
+}
+
+/// All requests of a short run. Of a long one, the first and latest notable ones, and the latest of all.
+fn shown_requests(log: &QuorumLog, total: usize) -> Vec<&Request> {
+    let latest = log.requests.len().saturating_sub(LATEST_SHOWN);
+    let kept = log.requests.values().map(|it| &**it).enumerate();
+    let mut shown: Vec<&Request> = kept
+        .filter(|(index, it)| total <= RECENT_MAX || *index >= latest || it.is_notable())
+        .map(|it| it.1)
+        .collect();
+    if total > RECENT_MAX && shown.len() > RECENT_MAX / 2 {
+        shown.drain(RECENT_MAX / 6..shown.len() - RECENT_MAX / 3);
+    }
+    shown.sort_by_key(|it| it.at);
+    shown
+}
+
+/// `n=3 replicas per key, w=2 per write, r=2 per read · every read overlaps every write`.
+fn summary(sizes: &QuorumSizes, state: &State<'_>) -> String {
+    let n = sizes.replicas.len();
+    let mut sites: Vec<(&str, usize)> = Vec::new();
+    for site in sizes.replicas.iter().map(|it| state.scenario.site(*it)) {
+        match sites.iter_mut().find(|it| it.0 == site) {
+            Some(known) => known.1 += 1,
+            None => sites.push((site, 1)),
+        }
+    }
+    sites.sort_unstable();
+    let per = if has_cluster_per_site(state) {
+        "key and site"
+    } else {
+        "key"
+    };
+    let replicas = if n == 1 { "replica" } else { "replicas" };
+    let mut parts = vec![format!(
+        "n={n} {replicas} per {per}, writes wait for w={}, reads for r={}",
+        sizes.write.0, sizes.read.0
+    )];
+    if sites.len() > 1 {
+        parts.push(words::list(
+            sites
+                .iter()
+                .map(|(site, count)| format!("{count} in {site}")),
+        ));
+        parts.push(format!(
+            "levels: write {}, read {}",
+            sizes.write.1, sizes.read.1
+        ));
+    }
+    parts.push(
+        match sizes.overlap {
+            Overlap::Always => "every read overlaps every write",
+            Overlap::UnlessSloppy => "a read can miss a write that stand-ins hold",
+            Overlap::WithinSite => "reads overlap only the writes of their own site",
+            _ => "a read can miss a write",
+        }
+        .to_owned(),
+    );
+    parts.join(" · ")
+}
+
+fn table(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> TableView {
+    let mut replicas: Vec<NodeId> = requests.iter().flat_map(|it| it.replicas.clone()).collect();
+    if replicas.is_empty() {
+        replicas.clone_from(&sizes.replicas);
+    }
+    replicas.sort_unstable();
+    replicas.dedup();
+    let copies = requests
+        .iter()
+        .map(|it| it.replicas.len())
+        .max()
+        .unwrap_or(replicas.len());
+    // In a large cluster each key has other replicas, so the cells name them.
+    let is_by_name = replicas.len() <= REPLICA_COLUMNS_MAX.max(copies);
+    let only_key = requests
+        .first()
+        .map(|it| &it.key)
+        .filter(|key| requests.iter().all(|it| it.key == key));
+    let operation = match only_key {
+        Some(key) => format!("operation on {}", words::plain(key, VALUE_CHARS_MAX)),
+        None => "operation".to_owned(),
+    };
+    let mut all_columns = columns(&[
+        ("at", ColumnStyle::Number),
+        ("client", ColumnStyle::Optional),
+        (&operation, ColumnStyle::Text),
+    ]);
+    let titles: Vec<String> = if is_by_name {
+        replicas
+            .iter()
+            .map(|it| replica_title(*it, state))
+            .collect()
+    } else {
+        (1..=copies).map(|it| format!("copy {it}")).collect()
+    };
+    all_columns.extend(
+        titles
+            .into_iter()
+            .map(|it| TableColumn::new(it, ColumnStyle::Text)),
+    );
+    all_columns.extend(columns(&[
+        ("result", ColumnStyle::Text),
+        ("coordinator", ColumnStyle::Optional),
+    ]));
+    let row = |request: &&Request| {
+        let mut operation = operation_text(request, only_key.is_none(), state);
+        let (letter, default) = if request.is_read {
+            ("r", &sizes.read)
+        } else {
+            ("w", &sizes.write)
+        };
+        match &request.level {
+            Some(level) if level.1 != default.1 => {
+                operation += &format!(" at level {} ({letter}={})", level.1, level.0)
+            }
+            Some(level) if level.0 != default.0 => operation += &format!(" ({letter}={})", level.0),
+            _ => {}
+        }
+        let mut cells = vec![
+            TableCell::new(words::moment(request.at), Tone::Plain),
+            TableCell::new(state.name(request.caller), Tone::Plain),
+            TableCell::new(operation, Tone::Plain),
+        ];
+        if is_by_name {
+            cells.extend(replicas.iter().map(|it| replica_cell(request, *it, state)));
+        } else {
+            cells.extend((0..copies).map(|copy| match request.replicas.get(copy) {
+                Some(replica) => {
+                    let cell = replica_cell(request, *replica, state);
+                    TableCell::new(
+                        format!("{}: {}", state.name(*replica), cell.text),
+                        cell.tone,
+                    )
+                }
+                None => TableCell::default(),
+            }));
+        }
+        cells.push(result_cell(request));
+        cells.push(TableCell::new(
+            request.coordinator.map_or("", |it| state.name(it)),
+            Tone::Quiet,
+        ));
+        TableRow {
+            cells,
+            is_notable: request.is_notable(),
+        }
+    };
+    TableView::new(all_columns, requests.iter().map(row).collect())
+}
+
+/// A replica's name, with its site unless the name says that.
+fn replica_title(replica: NodeId, state: &State<'_>) -> String {
+    let (name, site) = (state.name(replica), state.scenario.site(replica));
+    let has_sites = state.replicas().any(|it| state.scenario.site(it) != site);
+    if has_sites && !name.contains(site) {
+        format!("{name} ({site})")
+    } else {
+        name.to_owned()
+    }
+}
+
+fn record_text(record: &Record) -> String {
+    match record.content() {
+        Some(content) => words::content(&content, VALUE_CHARS_MAX),
+        None if record.is_deleted() => "deleted".to_owned(),
+        None => "nothing".to_owned(),
+    }
+}
+
+fn operation_text(request: &Request, names_key: bool, state: &State<'_>) -> String {
+    let key = words::plain(&request.key, VALUE_CHARS_MAX);
+    let quoted = |value: &Bytes| words::quoted(value, VALUE_CHARS_MAX);
+    let write = |verb: &str, value: String| match names_key {
+        true => format!("{verb} {key} = {value}"),
+        false => format!("{verb} {value}"),
+    };
+    let on_key = |text: String, preposition: &str| match names_key {
+        true => format!("{text}{preposition} {key}"),
+        false => text,
+    };
+    match &request.operation {
+        Some(Operation::CompareAndSet { .. }) if request.is_read => {
+            on_key("compare".to_owned(), "")
+        }
+        _ if request.is_read => on_key("read".to_owned(), ""),
+        Some(Operation::CompareAndSet { new, .. }) => write("set", quoted(new)),
+        Some(Operation::Put { value, .. }) => write("write", quoted(value)),
+        Some(Operation::Delete { .. }) => on_key("delete".to_owned(), ""),
+        Some(Operation::Increment { by, .. }) => on_key(format!("add {by}"), " to"),
+        Some(Operation::Add { element, .. }) => on_key(format!("add {}", quoted(element)), " to"),
+        Some(Operation::Append { element, .. }) => {
+            on_key(format!("append {}", quoted(element)), " to")
+        }
+        Some(Operation::Remove { element, .. }) => {
+            on_key(format!("remove {}", quoted(element)), " from")
+        }
+        _ => {
+            let is_forwarded = state.scenario.replica(request.caller).is_some();
+            let value = request.record.as_ref().map(record_text).unwrap_or_default();
+            write(
+                if is_forwarded {
+                    "forwarded write"
+                } else {
+                    "write"
+                },
+                value,
+            )
+        }
+    }
+}
+
+/// What a replica answered, what others did in its place, and how it caught up.
+fn replica_cell(request: &Request, replica: NodeId, state: &State<'_>) -> TableCell {
+    if !request.replicas.contains(&replica) {
+        return TableCell::new("–", Tone::Quiet);
+    }
+    let own = request.responses.iter().rfind(|it| it.node == replica);
+    let mut cell = own.map_or(TableCell::new("not asked", Tone::Quiet), |it| {
+        response_cell(request, it)
+    });
+    let stand_ins = request
+        .responses
+        .iter()
+        .filter(|it| it.replica == replica && it.node != replica);
+    for stand_in in stand_ins.clone() {
+        let answer = response_cell(request, stand_in).text;
+        cell.text += &format!("; stand-in {} {answer}", state.name(stand_in.node));
+    }
+    for hint in request.hints.iter().filter(|it| it.replica == replica) {
+        if !hint.is_kept {
+            cell.text += &format!("; {} refused a hint", state.name(hint.holder));
+        } else if stand_ins.clone().all(|it| it.node != hint.holder) {
+            cell.text += &format!("; hint on {}", state.name(hint.holder));
+        }
+    }
+    if let Some((how, at)) = own.and_then(|it| it.caught_up) {
+        let at = words::moment(at);
+        cell.text += &match how {
+            CatchUp::ReadRepair if request.is_read => " → repaired".to_owned(),
+            // The row of the read shows it.
+            CatchUp::ReadRepair => String::new(),
+            CatchUp::Hint => format!(" → hint handed over at {at}"),
+            CatchUp::AntiEntropy => format!(" → anti-entropy at {at}"),
+            CatchUp::Write => format!(" → write arrived at {at}"),
+        };
+    }
+    cell
+}
+
+fn response_cell(request: &Request, response: &Response) -> TableCell {
+    let obstacle = response.obstacle.map(|it| match it {
+        Obstacle::Down => "down",
+        Obstacle::Paused => "paused",
+        Obstacle::RequestLost(DropReason::Cut) => "link cut",
+        Obstacle::RequestLost(DropReason::InboxFull | DropReason::QueueFull) => "overloaded",
+        Obstacle::RequestLost(_) => "request lost",
+        Obstacle::AnswerLost => "answer lost",
+    });
+    let Some(answered_at) = response.answered_at else {
+        return match obstacle {
+            Some(obstacle) => TableCell::new(format!("✗ {obstacle}"), Tone::Bad),
+            None if request.is_over => TableCell::new("✗ no answer", Tone::Bad),
+            None => TableCell::new("no answer yet", Tone::Quiet),
+        };
+    };
+    let delay = words::delay(answered_at.since(request.began_at));
+    let mut value = match &response.record {
+        Some(record) => record_text(record),
+        None if request.is_met => "another digest".to_owned(),
+        None => "digest".to_owned(),
+    };
+    if response.digest_differed {
+        value += " (digest differed)";
+    } else if response.digest.is_some() && response.record.is_some() {
+        value += " (digest)";
+    }
+    let is_as_returned = response.record.as_ref().map(Record::content)
+        == request.record.as_ref().map(Record::content);
+    let mut cell = match (response.is_counted, request.is_read, obstacle) {
+        (true, true, _) => TableCell::new(format!("✓ {value}"), Tone::Good),
+        (true, false, _) => TableCell::new(format!("✓ {delay}"), Tone::Good),
+        (false, false, Some(obstacle)) => TableCell::new(format!("✗ {obstacle}"), Tone::Bad),
+        (false, true, _) if response.is_stale || !is_as_returned => {
+            TableCell::new(format!("late, {delay}: {value}"), Tone::Quiet)
+        }
+        (false, ..) => TableCell::new(format!("late, {delay}"), Tone::Quiet),
+    };
+    if response.is_stale {
+        cell = TableCell::new(cell.text + ", stale", Tone::Warning);
+    }
+    cell
+}
+
+fn result_cell(request: &Request) -> TableCell {
+    let counted = request.replicas.iter().filter(|replica| {
+        let mut responses = request.responses.iter();
+        responses.any(|it| it.replica == **replica && it.is_counted)
+    });
+    let answers = format!(
+        "{} of {} answers",
+        counted.count(),
+        request.level.as_ref().map_or(0, |it| it.0)
+    );
+    let failure = match request.result {
+        RequestResult::Succeeded => return success_cell(request),
+        RequestResult::Waiting if request.is_met => {
+            return TableCell::new("repairing", Tone::Warning);
+        }
+        RequestResult::Waiting => {
+            return TableCell::new(format!("waiting, {answers}"), Tone::Warning);
+        }
+        RequestResult::TimedOut if request.is_met => "the repair timed out".to_owned(),
+        RequestResult::TimedOut => format!("quorum missed: {answers}"),
+        RequestResult::CoordinatorCrashed => "the coordinator crashed".to_owned(),
+        RequestResult::NoCoordinator => "no coordinator was reached".to_owned(),
+        RequestResult::Refused(Reason::Unavailable) => {
+            "refused: too few replicas are up".to_owned()
+        }
+        RequestResult::Refused(_) => match request.operation {
+            Some(Operation::CompareAndSet { .. }) => "refused: it has another value".to_owned(),
+            _ => "refused: too many siblings".to_owned(),
+        },
+    };
+    TableCell::new(format!("✗ {failure}"), Tone::Bad)
+}
+
+fn success_cell(request: &Request) -> TableCell {
+    let record = request.record.clone().unwrap_or_default();
+    match (record.content(), &request.expected) {
+        (content, Some(expected))
+            if !record.includes(expected) && content != expected.content() =>
+        {
+            TableCell::new(format!("{}, stale", record_text(&record)), Tone::Bad)
+        }
+        _ if request.is_read => TableCell::new(record_text(&record), Tone::Plain),
+        (Some(Content::Siblings(values)), _) => {
+            TableCell::new(format!("ok, {} siblings", values.len()), Tone::Warning)
+        }
+        _ => TableCell::new("ok", Tone::Plain),
+    }
+}
+
+pub(super) fn stale_answer(request: &Request, response: &Response, state: &State<'_>) -> String {
+    format!(
+        "{} answered {}'s read of {} with {}, and lacks a newer write",
+        state.name(response.node),
+        state.name(request.caller),
+        words::plain(&request.key, VALUE_CHARS_MAX),
+        response
+            .record
+            .as_ref()
+            .map(record_text)
+            .unwrap_or_default(),
+    )
+}
+
+pub(super) fn repair(
+    node: NodeId,
+    key: &Bytes,
+    record: &Record,
+    how: CatchUp,
+    state: &State<'_>,
+) -> String {
+    let how = match how {
+        CatchUp::ReadRepair => "read repair",
+        CatchUp::Hint => "hinted handoff",
+        CatchUp::AntiEntropy => "anti-entropy",
+        CatchUp::Write => "a write",
+    };
+    let key = words::plain(key, VALUE_CHARS_MAX);
+    format!(
+        "{} received {key} = {} through {how}",
+        state.name(node),
+        record_text(record)
+    )
+}
+
+pub(super) fn failure(request: &Request, state: &State<'_>) -> String {
+    let (client, operation) = (
+        state.name(request.caller),
+        operation_text(request, true, state),
+    );
+    format!(
+        "{client}, {operation}: {}",
+        result_cell(request).text.trim_start_matches("✗ ")
+    )
+}

@@ -1,0 +1,387 @@
+//! The versions of keys: what each replica stores, and which write of a key replaced which (DDIA, figure 5-14).
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+use seedbed_protocols::inspect::StoredValue;
+use seedbed_protocols::kv::Content;
+use seedbed_sim::{NodeId, Process};
+
+use super::recorder::RunState;
+use super::words;
+use crate::history::{Completion, Function, History, HistoryEvent, Place, SessionId, Value};
+use crate::report::text::plural;
+use crate::view::{
+    ColumnStyle, GraphNode, GraphView, ProtocolSection, SectionKind, TableCell, TableColumn,
+    TableRow, TableView, Tone,
+};
+
+/// The most keys and replicas in the table.
+const KEYS_MAX: usize = 6;
+const REPLICAS_MAX: usize = 7;
+
+/// The most writes in the graph.
+pub(crate) const WRITES_MAX: usize = 12;
+
+/// How many of the history's latest events are searched for keys and writes, so that a frame costs the same in a long run.
+const RECENT_EVENTS: u32 = 4_096;
+
+/// The characters of a value that the table shows.
+const VALUE_CHARS_MAX: usize = 300;
+
+/// A longer value is shown once in its row.
+const REPEATED_CHARS_MAX: usize = 30;
+
+/// A write of a whole value, or a deletion.
+pub(crate) struct Write {
+    /// `None` for a deletion.
+    pub(crate) value: Option<Bytes>,
+    /// Who wrote it, and when.
+    pub(crate) origin: String,
+    /// The indexes of the earlier writes that it was based on.
+    pub(crate) based_on: Vec<usize>,
+    /// Whether its client is still waiting.
+    pub(crate) is_open: bool,
+}
+
+/// The table of keys by replicas and, if the selected key has several `writes`, their graph.
+pub(crate) fn sections<P: Process>(
+    state: &RunState<'_, P>,
+    key: &str,
+    writes: &[Write],
+    replicas_of: &dyn Fn(&[u8]) -> Vec<NodeId>,
+) -> Vec<ProtocolSection> {
+    let keys = recent_keys(state.history, key);
+    let owners: Vec<Vec<NodeId>> = keys.iter().map(|it| replicas_of(it)).collect();
+    let mut replicas: Vec<NodeId> = Vec::new();
+    for replica in owners.iter().flatten().copied().chain(state.replicas()) {
+        if replicas.len() < REPLICAS_MAX && !replicas.contains(&replica) {
+            replicas.push(replica);
+        }
+    }
+    replicas.sort_unstable();
+    let read = |it: &NodeId| Holdings {
+        replica: *it,
+        name: state.name(*it),
+        is_up: (state.process)(*it).is_some(),
+        values: (state.values)(*it, &keys),
+    };
+    let holdings: Vec<Holdings<'_>> = replicas.iter().map(read).collect();
+    let Some(selected) = keys.first() else {
+        return Vec::new();
+    };
+    let mut table = table(&keys, &owners, &holdings);
+    if let hidden @ 1.. = state.scenario.replicas.len() - replicas.len() {
+        table
+            .notes
+            .push(format!("not shown: {}", plural(hidden as u64, "replica")));
+    }
+    let graph = graph(selected, writes, &holdings, &owners[0]);
+    graph.into_iter().chain([table]).collect()
+}
+
+/// What a replica stores under the keys of the table.
+struct Holdings<'a> {
+    replica: NodeId,
+    name: &'a str,
+    is_up: bool,
+    values: Option<Vec<StoredValue>>,
+}
+
+/// The selected key, then those that were used last.
+fn recent_keys(history: &History, selected: &str) -> Vec<Bytes> {
+    let recent = history.operations().rev().take(RECENT_EVENTS as usize / 2);
+    let recent = recent.map(crate::session::evidence::stored_key);
+    let mut keys: Vec<Bytes> = Vec::new();
+    for key in (!selected.is_empty())
+        .then(|| selected.into())
+        .into_iter()
+        .chain(recent)
+    {
+        if !keys.iter().any(|it| it == key.as_bytes()) {
+            keys.push(Bytes::copy_from_slice(key.as_bytes()));
+        }
+        if keys.len() == KEYS_MAX {
+            break;
+        }
+    }
+    keys
+}
+
+fn table(keys: &[Bytes], owners: &[Vec<NodeId>], holdings: &[Holdings<'_>]) -> ProtocolSection {
+    let mut columns = vec![TableColumn::new("key", ColumnStyle::Text)];
+    columns.extend(
+        holdings
+            .iter()
+            .map(|it| TableColumn::new(it.name, ColumnStyle::Text)),
+    );
+    let rows: Vec<TableRow> = (0..keys.len())
+        .map(|index| row(&keys[index], index, &owners[index], holdings))
+        .collect();
+    let differing = rows.iter().filter(|it| it.is_notable).count() as u64;
+    let shows = |mark: &str| {
+        rows.iter()
+            .flat_map(|it| &it.cells[1..])
+            .any(|it| it.text.starts_with(mark))
+    };
+    let notes = [
+        ("≠", "≠ differs from other replicas of the key"),
+        ("–", "– not a replica of the key"),
+    ];
+    let notes = notes
+        .iter()
+        .filter(|it| shows(it.0))
+        .map(|it| it.1.to_owned())
+        .collect();
+    let summary = match differing {
+        0 => "what each replica stores · no differences".to_owned(),
+        _ => format!(
+            "what each replica stores · differences in {}",
+            plural(differing, "key")
+        ),
+    };
+    ProtocolSection {
+        notes,
+        ..ProtocolSection::new(
+            "Versions",
+            summary,
+            SectionKind::Table(TableView::new(columns, rows)),
+        )
+    }
+}
+
+fn row(key: &Bytes, index: usize, owners: &[NodeId], holdings: &[Holdings<'_>]) -> TableRow {
+    let value = |it: &'_ Holdings<'_>| it.values.as_ref().map(|values| values[index].clone());
+    // A tombstone and its absence read alike.
+    let readable = |value: StoredValue| match value {
+        StoredValue::Deleted => StoredValue::Absent,
+        other => other,
+    };
+    let of_owners = holdings.iter().filter(|it| owners.contains(&it.replica));
+    let owned: Vec<StoredValue> = of_owners.filter_map(value).map(readable).collect();
+    let mut row = TableRow::new(vec![TableCell::new(
+        words::plain(key, words::VALUE_CHARS_MAX),
+        Tone::Plain,
+    )]);
+    for (column, replica) in holdings.iter().enumerate() {
+        let is_owner = owners.contains(&replica.replica);
+        let Some(own) = value(replica).filter(|it| is_owner || *it != StoredValue::Absent) else {
+            row.cells.push(match (is_owner, replica.is_up) {
+                (false, _) => TableCell::new("–", Tone::Quiet),
+                (true, false) => TableCell::new("down", Tone::Warning),
+                (true, true) => TableCell::new("unreadable", Tone::Warning),
+            });
+            continue;
+        };
+        let mut text = words::stored(&own, VALUE_CHARS_MAX);
+        let same = holdings[..column]
+            .iter()
+            .find(|it| value(it).as_ref() == Some(&own));
+        if let Some(same) = same.filter(|_| text.chars().count() > REPEATED_CHARS_MAX) {
+            text = format!("same as {}", same.name);
+        }
+        let own = readable(own);
+        let is_minority = owned.iter().filter(|it| **it == own).count() * 2 <= owned.len();
+        row.is_notable |= is_owner && is_minority;
+        row.cells.push(match (is_owner, is_minority) {
+            (false, _) => TableCell::new(format!("– has {text}"), Tone::Quiet),
+            (true, true) => TableCell::new(format!("≠ {text}"), Tone::Bad),
+            (true, false) => TableCell::new(text, Tone::Plain),
+        });
+    }
+    row
+}
+
+/// The graph of the first key of the table; `None` if it has one write, or if replicas store something that is none of the writes.
+fn graph(
+    key: &Bytes,
+    writes: &[Write],
+    holdings: &[Holdings<'_>],
+    owners: &[NodeId],
+) -> Option<ProtocolSection> {
+    let mut holders: Vec<Vec<&str>> = vec![Vec::new(); writes.len()];
+    let mut is_sibling = vec![false; writes.len()];
+    let of_owners: Vec<&Holdings<'_>> = holdings
+        .iter()
+        .filter(|it| owners.contains(&it.replica))
+        .collect();
+    let readable = of_owners
+        .iter()
+        .filter_map(|it| Some((it.name, &it.values.as_ref()?[0])));
+    for (name, stored) in readable.clone() {
+        let values = match stored {
+            StoredValue::Present(Content::Value(value)) => vec![Some(value)],
+            StoredValue::Present(Content::Siblings(values)) => values.iter().map(Some).collect(),
+            StoredValue::Present(_) => return None,
+            StoredValue::Deleted => vec![None],
+            _ => Vec::new(),
+        };
+        for value in &values {
+            let write = writes.iter().rposition(|it| it.value.as_ref() == *value);
+            match write {
+                Some(write) => {
+                    holders[write].push(name);
+                    is_sibling[write] |= values.len() > 1;
+                }
+                None if writes.len() < WRITES_MAX => return None,
+                None => {}
+            }
+        }
+    }
+    let mut graph = bare_graph(writes);
+    let (mut replaced, mut discarded) = (0, 0);
+    for (index, write) in writes.iter().enumerate() {
+        let successors = words::list(graph.successors(index).map(|it| it + 1));
+        let node = &mut graph.nodes[index];
+        node.is_current = !holders[index].is_empty();
+        node.status = if node.is_current {
+            let mut text = if is_sibling[index] {
+                "remains as a sibling"
+            } else {
+                "remains"
+            }
+            .to_owned();
+            if holders[index].len() < readable.clone().count() {
+                text += &format!(" on {}", words::list(&holders[index]));
+            }
+            if successors.is_empty() {
+                TableCell::new(text, Tone::Good)
+            } else {
+                TableCell::new(
+                    format!("{text}, although {successors} came after it"),
+                    Tone::Warning,
+                )
+            }
+        } else if !successors.is_empty() {
+            replaced += 1;
+            TableCell::new(format!("replaced by {successors}"), Tone::Quiet)
+        } else if write.is_open {
+            TableCell::new("not stored yet", Tone::Warning)
+        } else if readable.clone().count() < owners.len() {
+            TableCell::new("on none of the replicas that were read", Tone::Warning)
+        } else if write.value.is_none() && holders.iter().all(Vec::is_empty) {
+            TableCell::new("its tombstone was removed", Tone::Quiet)
+        } else {
+            discarded += 1;
+            TableCell::new("discarded: no replica has it", Tone::Bad)
+        };
+    }
+    let siblings = is_sibling.iter().filter(|it| **it).count();
+    let mut summary = vec![
+        plural(writes.len() as u64, "write"),
+        format!("{replaced} replaced"),
+    ];
+    summary.extend((discarded > 0).then(|| format!("{discarded} discarded")));
+    summary.extend((siblings > 1).then(|| format!("{siblings} remain as siblings")));
+    let title = format!("Writes of {}", words::plain(key, words::VALUE_CHARS_MAX));
+    (writes.len() > 1).then(|| ProtocolSection {
+        notes: vec![
+            "● stored ○ no longer stored".to_owned(),
+            "a line leads down to each write that was based on it".to_owned(),
+        ],
+        is_reported: siblings > 1,
+        ..ProtocolSection::new(title, summary.join(", "), SectionKind::Graph(graph))
+    })
+}
+
+/// The graph of writes alone, in which those without a successor are current.
+pub(crate) fn bare_graph(writes: &[Write]) -> GraphView {
+    let node = |(index, write): (usize, &Write)| GraphNode {
+        label: match &write.value {
+            Some(value) => words::plain(value, 2 * words::VALUE_CHARS_MAX),
+            None => "(deleted)".to_owned(),
+        },
+        origin: write.origin.clone(),
+        status: TableCell::default(),
+        is_current: !writes.iter().any(|it| it.based_on.contains(&index)),
+        predecessors: write.based_on.clone(),
+    };
+    GraphView {
+        headings: ["value", "written by", "outcome"],
+        nodes: writes.iter().enumerate().map(node).collect(),
+    }
+}
+
+/// The latest writes of a key, each based on what its client had read or written.
+pub(crate) fn recent_writes(history: &History, key: &str) -> Vec<Write> {
+    let from = Place(history.end().0.saturating_sub(RECENT_EVENTS));
+    let mut writes = writes_in_history(history, key, from);
+    let dropped = writes
+        .drain(..writes.len().saturating_sub(WRITES_MAX))
+        .count();
+    for write in &mut writes {
+        write.based_on = write
+            .based_on
+            .iter()
+            .filter_map(|it| it.checked_sub(dropped))
+            .collect();
+    }
+    writes
+}
+
+/// The writes of a key from a place in a history on. Writes that were refused are left out.
+pub(crate) fn writes_in_history(history: &History, key: &str, from: Place) -> Vec<Write> {
+    let mut writes: Vec<Write> = Vec::new();
+    let mut by_value: BTreeMap<&Value, usize> = BTreeMap::new();
+    let mut known: BTreeMap<SessionId, Vec<usize>> = BTreeMap::new();
+    for event in (from.0..history.end().0).filter_map(|place| history.event(Place(place))) {
+        let (HistoryEvent::Invoke(id) | HistoryEvent::Complete(id)) = event;
+        let operation = history.operation(id);
+        if &*operation.key != key || operation.is_fail() {
+            continue;
+        }
+        let seen = known.entry(operation.session).or_default();
+        let ending = operation.completed.as_ref().map(|it| &it.completion);
+        let written = operation.written();
+        match (event, &operation.function) {
+            (HistoryEvent::Invoke(_), function)
+                if written.is_some() || *function == Function::Delete =>
+            {
+                let mut based_on = seen.clone();
+                match written {
+                    Some(value) => drop(by_value.insert(value, writes.len())),
+                    None => *seen = vec![writes.len()],
+                }
+                if let Function::CompareAndSet {
+                    expected: Some(expected),
+                    ..
+                } = function
+                {
+                    based_on = by_value
+                        .get(expected)
+                        .into_iter()
+                        .copied()
+                        .filter(|it| *it < writes.len())
+                        .collect();
+                }
+                based_on.sort_unstable();
+                writes.push(Write {
+                    value: written.map(|it| it.to_string().into()),
+                    origin: format!(
+                        "{} at {}",
+                        operation.user,
+                        words::moment(operation.invoked_at)
+                    ),
+                    based_on,
+                    is_open: ending.is_none(),
+                });
+            }
+            (HistoryEvent::Complete(_), Function::Read) => {
+                if let Some(Completion::Ok(Some(read))) = ending {
+                    let values = read.as_list().unwrap_or(std::slice::from_ref(read));
+                    *seen = values
+                        .iter()
+                        .filter_map(|it| by_value.get(it).copied())
+                        .collect();
+                }
+            }
+            (HistoryEvent::Complete(_), _) if operation.is_ok() => {
+                if let Some(write) = written.and_then(|it| by_value.get(it)) {
+                    *seen = vec![*write];
+                }
+            }
+            _ => {}
+        }
+    }
+    writes
+}

@@ -1,0 +1,111 @@
+//! Values, times and lists as the cells of sections show them.
+
+use seedbed_protocols::inspect::StoredValue;
+use seedbed_protocols::kv::Content;
+use seedbed_sim::{Instant, Span};
+
+use crate::history::without_padding;
+
+/// The characters of a value that a cell shows, unless the value is the point of the table.
+pub(crate) const VALUE_CHARS_MAX: usize = 40;
+
+/// Bytes as text of at most `chars_max` characters, without the padding of generated values.
+pub(crate) fn plain(bytes: &[u8], chars_max: usize) -> String {
+    let text = String::from_utf8_lossy(bytes);
+    let text = without_padding(&text);
+    match text.char_indices().nth(chars_max) {
+        Some((end, _)) => format!("{}…", &text[..end]),
+        None => text.into_owned(),
+    }
+}
+
+pub(crate) fn quoted(bytes: &[u8], chars_max: usize) -> String {
+    format!("\"{}\"", plain(bytes, chars_max))
+}
+
+/// What a key holds, in about `chars_max` characters. Lists end after a whole item.
+pub(crate) fn content(content: &Content, chars_max: usize) -> String {
+    let items = |all: &[bytes::Bytes]| {
+        let (mut shown, mut chars) = (Vec::new(), 0);
+        for item in all {
+            if chars > chars_max {
+                shown.push(format!("and {} more", all.len() - shown.len()));
+                break;
+            }
+            let item = quoted(item, chars_max);
+            chars += item.chars().count() + 2;
+            shown.push(item);
+        }
+        shown.join(", ")
+    };
+    match content {
+        Content::Value(value) => quoted(value, chars_max),
+        Content::Siblings(values) => format!("siblings {}", items(values)),
+        Content::Number(number) => number.to_string(),
+        Content::Elements(elements) => format!("[{}]", items(elements)),
+    }
+}
+
+pub(crate) fn stored(value: &StoredValue, chars_max: usize) -> String {
+    match value {
+        StoredValue::Present(present) => content(present, chars_max),
+        StoredValue::Deleted => "deleted".to_owned(),
+        _ => "nothing".to_owned(),
+    }
+}
+
+/// A delay with two significant digits, or three from 100 units on: `2.2 ms`, `40 ms`, `102 ms`.
+pub(crate) fn delay(span: Span) -> String {
+    let digits = span.as_nanos().max(1).ilog10();
+    let grain = 10_u64.pow(digits.saturating_sub(if digits % 3 == 2 { 2 } else { 1 }));
+    Span::from_nanos(span.as_nanos().saturating_add(grain / 2) / grain * grain).to_string()
+}
+
+/// A moment of the run, to the millisecond, or to the microsecond in its first 10 ms.
+pub(crate) fn moment(at: Instant) -> String {
+    let grain = if at.as_nanos() < 10_000_000 {
+        1_000
+    } else {
+        1_000_000
+    };
+    match Span::from_nanos(at.as_nanos() / grain * grain) {
+        Span::ZERO => "0 ms".to_owned(),
+        long if long >= Span::LONG => (Instant::ZERO + long).to_string(),
+        short => short.to_string(),
+    }
+}
+
+/// `a`, `a and b`, `a, b and c`; more than four end with a count.
+pub(crate) fn list<T: ToString>(items: impl IntoIterator<Item = T>) -> String {
+    let mut items: Vec<String> = items.into_iter().map(|it| it.to_string()).collect();
+    if items.len() > 4 {
+        let others = items.split_off(3).len();
+        items.push(format!("{others} others"));
+    }
+    match items.pop() {
+        Some(last) if items.is_empty() => last,
+        Some(last) => format!("{} and {last}", items.join(", ")),
+        None => String::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn delays_are_rounded_and_long_lists_end_after_a_whole_item() {
+        let delays = [0, 2_242_000, 40_100_000, 102_244_000, 1_960_000_000];
+        assert_eq!(
+            delays.map(|it| delay(Span::from_nanos(it))),
+            ["0 ns", "2.2 ms", "40 ms", "102 ms", "2 s"]
+        );
+        let siblings = Content::Siblings(["milk", "eggs", "ham"].map(Into::into).into());
+        assert_eq!(
+            content(&siblings, 10),
+            r#"siblings "milk", "eggs", and 1 more"#
+        );
+        assert_eq!(list(1..=3), "1, 2 and 3");
+        assert_eq!(list(1..=9), "1, 2, 3 and 6 others");
+    }
+}

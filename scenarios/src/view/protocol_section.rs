@@ -1,0 +1,88 @@
+//! Sections with a general kind: a table, a graph or a chart.
+//!
+//! The lab (`tui/src/panels/sections.rs`), the report (`report/sections.rs`) and pictures (`draw/sections/`) draw each kind, and know no
+//! section by name. `session/sections/` explains where sections come from.
+
+use seedbed_sim::{EventId, Instant};
+
+use super::{GraphView, SectionView, TableView};
+
+/// Something that only some families of protocols have, such as quorums, conflicts or a ring.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct ProtocolSection {
+    /// What it is, in a word or two: `Quorums`.
+    pub title: String,
+    /// The main facts, the most important first, separated by ` · `. May be empty.
+    pub summary: String,
+    /// Its contents.
+    pub kind: SectionKind,
+    /// The meaning of each mark that the contents use, and what they leave out.
+    pub notes: Vec<String>,
+    /// Whether it lists events of the run, rather than the state at one moment.
+    pub is_history: bool,
+    /// Whether a report includes it.
+    pub is_reported: bool,
+}
+
+/// The contents of a section.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum SectionKind {
+    /// Rows and columns of text.
+    Table(TableView),
+    /// Items, and which came from which.
+    Graph(GraphView),
+    /// Rows of boxes along one axis, with facts below them.
+    Chart(SectionView),
+}
+
+/// A moment that is worth a look although it is no anomaly, such as a stale answer or a repair.
+#[derive(Clone, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct HighlightView {
+    /// When it happened.
+    pub at: Instant,
+    /// The last event of the step in which it happened.
+    pub event: EventId,
+    /// What it is: `stale answer`.
+    pub title: &'static str,
+    /// What happened, in one line.
+    pub summary: String,
+}
+
+impl ProtocolSection {
+    /// A section that shows the state at one moment, and that reports leave out.
+    pub fn new(title: impl Into<String>, summary: impl Into<String>, kind: SectionKind) -> Self {
+        Self {
+            title: title.into(),
+            summary: summary.into(),
+            kind,
+            notes: Vec::new(),
+            is_history: false,
+            is_reported: false,
+        }
+    }
+
+    /// The contents as a table for text; `None` for a chart.
+    pub fn to_table(&self) -> Option<TableView> {
+        match &self.kind {
+            SectionKind::Table(table) => Some(table.clone()),
+            SectionKind::Graph(graph) => Some(graph.to_table()),
+            SectionKind::Chart(_) => None,
+        }
+    }
+}
+
+impl From<SectionView> for ProtocolSection {
+    fn from(chart: SectionView) -> Self {
+        Self {
+            is_reported: chart.is_reported,
+            ..Self::new(
+                chart.title.clone(),
+                chart.aside.clone(),
+                SectionKind::Chart(chart),
+            )
+        }
+    }
+}
