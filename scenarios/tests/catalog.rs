@@ -449,42 +449,42 @@ fn the_culprit_of_each_catalog_anomaly_is_named_and_its_story_ends_with_the_reas
         (
             "ddia/5-3",
             "read-your-writes",
-            "user 1234 read 55555 and got nothing, without \"Sounds good!\", which was their own",
+            "user 1234 read 55555 and got nothing, despite their own write of \"Sounds good!\"",
         ),
         (
             "ddia/5-3",
             "read-your-writes-in-real-time",
-            "user 1234 read 55555 and got nothing, not \"Sounds good!\" as they had left it",
+            "user 1234 read 55555 and got nothing, despite their own write of \"Sounds good!\"",
         ),
         (
             "ddia/5-4",
             "monotonic-reads",
-            "user 2345 read 55555 and got nothing, after \"Sounds good!\" was seen",
+            "user 2345 read 55555 and got nothing after seeing \"Sounds good!\"",
         ),
         (
             "ddia/9-1",
             "linearizable",
-            "user bob read game and got \"1:0, in the 85th minute\" at ",
+            "bob read game and got \"1:0, in the 85th minute\" at ",
         ),
         (
             "disk/undone-delete",
             "monotonic-reads-in-real-time",
-            "user support read order-17 and got \"two books\" again, after it was gone in between",
+            "support read order-17 and got \"two books\" again after finding it gone",
         ),
         (
             "ddia/9-1",
             "bounded-staleness (versions 0)",
-            "user bob read game and got \"1:0, in the 85th minute\", not \"1:0, final\": 1 version and ",
+            "bob read game and got \"1:0, in the 85th minute\", missing the write of \"1:0, final\": 1 version and ",
         ),
         (
             "race/lost-update",
             "no-lost-update",
-            "user anna and user ben both updated page from the same version, and one update is lost",
+            "anna and ben both updated page from the same version, and one update is lost",
         ),
         (
             "disk/undone-delete",
             "no-resurrected-delete",
-            "leader holds \"two books\" of order-17 again, which user 1234 had deleted",
+            "all 3 replicas hold order-17 = \"two books\" again after user 1234 deleted it",
         ),
         (
             "crash/leader-down",
@@ -514,22 +514,22 @@ fn what_falls_in_the_catalog_says_what_would_have_been_legal() {
         (
             "ddia/5-3",
             "read-your-writes",
-            "could have returned \"Sounds good!\"",
+            "should have returned \"Sounds good!\"",
         ),
         (
             "ddia/5-4",
             "monotonic-reads",
-            "could have returned \"Sounds good!\"",
+            "should have returned \"Sounds good!\"",
         ),
         (
             "ddia/9-1",
             "linearizable",
-            "could have returned \"1:0, final\"",
+            "should have returned \"1:0, final\"",
         ),
         (
             "disk/undone-delete",
             "monotonic-reads-in-real-time",
-            "could have returned nothing",
+            "should have returned nothing",
         ),
     ] {
         let report = run(text(name), 1);

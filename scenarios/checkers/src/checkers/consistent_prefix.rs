@@ -18,8 +18,9 @@
 //! depends-before another one of its key that had to be. It is what causal consistency says of *others'* writes: a session need
 //! not see its own. Time O(n · chains), memory two clocks an operation, counted against the budget.
 
-use super::acts::{Acts, Judged, Objects, Role, Source, settle, value_of};
+use super::acts::{Acts, Judged, Objects, Role, Source, describe, settle};
 use super::causal::order::{CausalOrder, NoOrder, links, tell_pattern};
+use super::story::object;
 use super::{Question, Ruling, Unsupported};
 use crate::history::History;
 
@@ -73,12 +74,20 @@ fn judge(history: &History, acts: &Acts, bytes: u64) -> Judged {
         };
         let earlier = if found.is_empty() { 0..read } else { 0..0 };
         let shown_by = earlier.into_iter().find(is_before);
-        let why = format!(
-            "the session had seen what depends on the write of {}, and then found {}",
-            value_of(history, &acts.all[newer]),
-            value_of(history, act),
-        );
         let effect = shown_by.and_then(|shown| acts.all[shown].source());
+        let missed = describe(history, &acts.all[newer]);
+        let key = object(history.operation(act.operation));
+        let known = match effect {
+            Some(effect) if effect == newer => missed,
+            Some(effect) => format!(
+                "{}, which depends on {missed}",
+                describe(history, &acts.all[effect])
+            ),
+            None => format!("{missed} or one of its effects"),
+        };
+        let why = format!(
+            "the session had seen {known}, but its later read of {key} returned older data"
+        );
         let causes = effect.map_or_else(Vec::new, |effect| links(acts, newer, effect));
         let shown: Vec<usize> = older
             .into_iter()

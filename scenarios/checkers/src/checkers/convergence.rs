@@ -5,9 +5,10 @@
 
 use seedbed_sim::Instant;
 
-use crate::history::{History, OperationId, Value};
+use crate::history::{History, OperationId};
 
-use super::story::{holds, shorten, tell};
+use super::holding::Holding;
+use super::story::tell;
 use super::{FinalState, Question, Ruling, Unsupported, Witness};
 
 /// See the [module](self).
@@ -24,32 +25,27 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 }
 
 fn diverged(history: &History, state: &FinalState, key: &str, at: Instant) -> Witness {
-    let held: Vec<(&str, Option<&Value>)> = state
-        .replicas_of(key)
-        .map(|r| (&*r.name, r.get(key)))
-        .collect();
+    let held = Holding::all(state, key);
     let mut operations: Vec<OperationId> = history
         .find_key(key)
         .into_iter()
         .flat_map(|id| {
             held.iter()
-                .filter_map(move |(_, value)| history.find_write(id, (*value)?))
+                .filter_map(move |it| history.find_write(id, it.value?))
         })
         .collect();
     operations.sort_unstable();
     operations.dedup();
 
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-    story.extend(
-        held.iter()
-            .map(|(replica, value)| holds(at, replica, key, *value)),
-    );
+    story.extend(held.iter().map(|it| it.line(at)));
     story.push(
-        "All faults have ended and replication has settled: convergence is violated.".to_owned(),
+        "Replication has settled, but the replicas still differ: convergence is violated."
+            .to_owned(),
     );
     let summary = format!(
         "the replicas ended with different values of {}",
-        shorten(key)
+        held[0].key_name()
     );
     Witness::new(history, operations, at, summary, story)
 }

@@ -129,6 +129,10 @@ pub static LATTICE: &[Implication] = &[
     },
 ];
 
+/// The budget of a guarantee that implies one which is already known to be violated.
+const IMPLIED_STATES_MIN: u64 = 100_000;
+const IMPLIED_STATES_PER_EVENT: u64 = 32;
+
 /// What all judges rule of a history, closed under the [`LATTICE`], in the order of the [`CATALOG`]. Judges of final
 /// contents are heard where somebody looked at them, and judges of real time where the history has one.
 ///
@@ -141,7 +145,21 @@ pub fn ladder(question: &Question<'_>) -> Result<Vec<Standing>, Unsupported> {
         .filter(|entry| question.setting.order == Order::RealTime || !entry.goes_by_real_time());
     let mut standings = Vec::new();
     for guarantee in heard {
-        let Ruling { finding, states } = guarantee.judge(question)?;
+        // Its verdict follows from a weaker one, so a witness of its own is not worth a long search.
+        let is_implied = standings.iter().any(|weaker: &Standing| {
+            matches!(weaker.finding, Finding::Violated { .. })
+                && implies(guarantee.name, weaker.guarantee.name)
+        });
+        let mut setting = question.setting.clone();
+        if is_implied && setting.initial_state == InitialState::Given {
+            let states =
+                IMPLIED_STATES_MIN + IMPLIED_STATES_PER_EVENT * question.history.len() as u64;
+            setting.budget.states = setting.budget.states.min(states);
+        }
+        let Ruling { finding, states } = guarantee.judge(&Question {
+            setting: &setting,
+            ..*question
+        })?;
         standings.push(Standing {
             guarantee,
             finding,

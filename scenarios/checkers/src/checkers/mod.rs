@@ -74,9 +74,11 @@ mod durability;
 mod final_state;
 mod fingerprint;
 pub mod guarantee;
+mod holding;
 mod ladder;
 pub mod linearizable;
 mod liveness;
+mod long_lists;
 pub mod models;
 mod monotonic_reads_in_real_time;
 mod per_session;
@@ -87,6 +89,7 @@ pub mod story;
 mod terms;
 #[cfg(test)]
 mod tests;
+mod unwritten;
 mod verdict;
 mod visibility;
 pub mod witness;
@@ -128,10 +131,7 @@ pub trait OnlineChecker: Debug + Send + Sync {
             return Some(Unclear::Altogether(repeated(history, write)));
         }
         let read = history.first_unexplained_read()?;
-        Some(Unclear::WhetherItHolds(format!(
-            "a read returned {}, which nobody had written",
-            story::quote_or_nothing(history.operation(read).returned())
-        )))
+        Some(Unclear::WhetherItHolds(unexplained(history, read)))
     }
 
     /// A checker in the same state. Cheap.
@@ -529,14 +529,33 @@ pub fn explain(verdicts: &mut [Verdict], question: &Question<'_>) {
 /// Why a history can't be judged by what is known of keys, if something in it has no key that says what it changes.
 fn beyond_keys(history: &History) -> Option<String> {
     let operation = history.operation(history.first_beyond_keys()?);
-    let text = story::quote_or_nothing(operation.function.argument().as_ref());
     let what = match operation.function {
-        Function::Create(_) => "was put under a key that the store chose",
-        _ => "was executed",
+        Function::Create(_) => "a value was stored under a key that the store chose",
+        _ => "clients executed statements",
     };
     Some(format!(
-        "{text} {what}, and this checker supports only reads and writes of keys"
+        "{what}, and this checker supports only reads and writes of given keys"
     ))
+}
+
+/// Why a checker of whole values can't check a read that matches no write.
+fn unexplained(history: &History, read: OperationId) -> String {
+    let operation = history.operation(read);
+    let key = story::object(operation);
+    let first_update = history.first_update(history.key_id(read));
+    let kind = match first_update.map(|id| &history.operation(id).function) {
+        Some(Function::Add(_)) => "is a counter",
+        Some(Function::Insert(_) | Function::Remove(_)) => "is a set",
+        Some(Function::Enqueue(_) | Function::Dequeue) => "is a queue",
+        Some(Function::Append(_)) => "is appended to",
+        _ => {
+            return format!(
+                "a read of {key} returned {}, which matches no single write",
+                story::quote_or_nothing(operation.returned())
+            );
+        }
+    };
+    format!("{key} {kind}, and this checker supports only values that are written whole")
 }
 
 /// Why a history with a repeated write can't be judged.

@@ -22,7 +22,7 @@ use crate::history::{Function, History, HistoryEvent, OperationId, Place, Source
 
 use super::deletes::{AbsentRead, Deletes};
 use super::per_session::PerSession;
-use super::story::{capital, left_behind, object, quote, tell, user};
+use super::story::{left_behind, object, quote, tell, user};
 use super::{OnlineChecker, Question, Ruling, Unsupported, Witness, ladder};
 
 /// See the [module](self).
@@ -213,9 +213,8 @@ fn vanished(
     read: OperationId,
 ) -> Witness {
     let value = left_behind(history.operation(floor));
-    let reason =
-        format!("{value} was there for the first read, and no delete explains that it is gone");
-    let summary = format!("nothing, after {value} was seen");
+    let reason = format!("The session had already read {value}, and no delete can have removed it");
+    let summary = format!("nothing after seeing {value}");
     witness(history, vec![floor, shown_by, read], &summary, &reason)
 }
 
@@ -223,9 +222,10 @@ fn vanished(
 fn went_back(history: &History, floor: Sighting, now: Sighting) -> Witness {
     let newer = left_behind(history.operation(floor.write));
     let older = left_behind(history.operation(now.write));
-    let reason =
-        format!("{older} was in place before {newer} was written, and {newer} was seen first");
-    let summary = format!("{older}, after {newer} was seen, which is newer");
+    let reason = format!(
+        "The session read {newer} and then {older}, which had taken effect before {newer} was written"
+    );
+    let summary = format!("{older} after seeing the newer {newer}");
     let operations = vec![now.write, floor.write, floor.read, now.read];
     witness(history, operations, &summary, &reason)
 }
@@ -238,14 +238,16 @@ fn came_back(history: &History, first: Sighting, left_by: OperationId, now: Sigh
             let other = quote(other);
             (
                 format!(
-                    "{value} was written once; {other}, seen after it, must be newer; yet {value} came back"
+                    "The session read {value}, then {other}, and then {value} again, which was written only once"
                 ),
-                format!("{value} again, after {other} was seen in between"),
+                format!("{value} again after seeing {other}"),
             )
         }
         None => (
-            format!("{value} was written once, and was seen, and then was gone; yet it came back"),
-            format!("{value} again, after it was gone in between"),
+            format!(
+                "The session read {value}, then nothing, and then {value} again, which was written only once"
+            ),
+            format!("{value} again after finding it gone"),
         ),
     };
     let operations = vec![now.write, first.read, left_by, now.read];
@@ -264,8 +266,7 @@ fn witness(
     let summary = format!("{} read {} and got {got}", user(reader), object(reader));
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     story.push(format!(
-        "{}; a session's reads must not go back in time: monotonic-reads-in-real-time is violated.",
-        capital(reason)
+        "{reason}. A session's reads must not go back in time: monotonic-reads-in-real-time is violated."
     ));
     let at = reader.completed.as_ref().expect("the read has ended").at;
     Witness::new(history, operations, at, summary, story)

@@ -22,7 +22,7 @@ use crate::history::{
 
 use super::deletes::{AbsentRead, Deletes};
 use super::per_session::PerSession;
-use super::story::{between, left_behind, object, quote_option, quote_update, tell, user};
+use super::story::{between, object, quote_option, quote_update, tell, their_own, user};
 use super::{OnlineChecker, Question, Ruling, Unsupported, Witness, ladder};
 
 /// See the [module](self).
@@ -191,10 +191,10 @@ fn missed(
         .at;
     let read_at = reader.completed.as_ref().expect("the read has ended").at;
     let summary = format!(
-        "{} read {} and got {got}, not {} as they had left it",
+        "{} read {} and got {got}, despite {}",
         user(reader),
         object(reader),
-        left_behind(update),
+        their_own(update),
     );
 
     let mut operations: Vec<OperationId> = older.into_iter().chain([floor, read]).collect();

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use seedbed_sim::{Instant, Span};
 
-use super::fingerprint;
+use super::{fingerprint, long_lists};
 use crate::history::{
     Completion, Function, History, Operation, OperationId, Place, Value, without_padding,
 };
@@ -44,12 +44,16 @@ pub(super) struct StoryFormat<'a> {
     /// Long values that would look alike if only their beginnings were told, as they are written; and from which character on
     /// each of them differs from the one that is most like it.
     differs_from: BTreeMap<String, usize>,
+    /// The same for long lists, by the index of the first element that differs.
+    list_differs_from: BTreeMap<Value, usize>,
 }
 
 impl<'a> StoryFormat<'a> {
     /// For a story in which these values are told.
     pub(super) fn new<'v>(clock: Clock<'a>, values: impl IntoIterator<Item = &'v Value>) -> Self {
-        let texts = values
+        let (lists, others): (Vec<&Value>, Vec<&Value>) =
+            values.into_iter().partition(|it| it.as_list().is_some());
+        let texts = others
             .into_iter()
             .map(|value| without_padding(&value.to_string()).into_owned());
         let mut texts: Vec<String> = texts.filter(|it| is_long(it)).collect();
@@ -71,6 +75,7 @@ impl<'a> StoryFormat<'a> {
         Self {
             clock,
             differs_from,
+            list_differs_from: long_lists::first_differences(lists),
         }
     }
 
@@ -82,7 +87,11 @@ impl<'a> StoryFormat<'a> {
     /// A value as JSON shows it, cut where it is long: around the place where it differs from another one of the story, if
     /// its beginning does not tell it from that.
     pub(super) fn quote(&self, value: &Value) -> String {
-        if self.differs_from.is_empty() {
+        if let Some((list, &from)) = value.as_list().zip(self.list_differs_from.get(value)) {
+            let part = long_lists::abbreviate(list, from.saturating_sub(1));
+            return fingerprint::append(&part, &value.to_string());
+        }
+        if self.differs_from.is_empty() || value.as_text().is_none() {
             return quote(value);
         }
         let text = without_padding(&value.to_string()).into_owned();
@@ -97,10 +106,7 @@ impl<'a> StoryFormat<'a> {
         if rest.next().is_some() {
             part.push('…');
         }
-        match value {
-            Value::Text(_) => format!("{part:?}"),
-            _ => part,
-        }
+        format!("{part:?}")
     }
 
     /// A value in quotes, or `nothing`.
@@ -159,19 +165,42 @@ pub(super) fn clock(at: Instant) -> String {
     format!("{at:>14}")
 }
 
-/// `user 1234`, or `process 3` where nobody has a name.
-pub(super) fn user(operation: &Operation) -> String {
+/// Who invoked an operation: a name such as `ann`, `user 1234` if the name is a number, or `process 3` if there is none.
+///
+/// Names keep their case, so a sentence should not begin with one.
+pub fn user(operation: &Operation) -> String {
     let name = shorten(&operation.user);
     if name.is_empty() {
         format!("process {}", operation.process.0)
-    } else if ["user", "process", "client"]
-        .iter()
-        .any(|word| name.starts_with(word))
-    {
-        name
-    } else {
+    } else if name.starts_with(|first: char| first.is_ascii_digit()) {
         format!("user {name}")
+    } else {
+        name
     }
+}
+
+/// What a sentence calls an operation: `read`, `compare-and-set`.
+pub(super) fn noun(operation: &Operation) -> &'static str {
+    match &operation.function {
+        Function::CompareAndSet { .. } => "compare-and-set",
+        Function::Contains(_) => "membership test",
+        Function::Add(_) => "addition",
+        Function::Insert(_) => "insertion",
+        Function::Remove(_) => "removal",
+        other => other.name(),
+    }
+}
+
+/// `1 addition`, `2 additions`.
+pub(super) fn counted(count: usize, noun: &str) -> String {
+    let plural = if count == 1 { "" } else { "s" };
+    format!("{count} {noun}{plural}")
+}
+
+/// The line that follows a story's operations if it omits some: `(48 earlier additions are not shown.)`.
+pub(super) fn omitted(count: usize, noun: &str) -> Option<String> {
+    let verb = if count == 1 { "is" } else { "are" };
+    (count > 0).then(|| format!("({} {verb} not shown.)", counted(count, noun)))
 }
 
 /// A name or value, cut where it is long.
@@ -199,17 +228,22 @@ pub fn object(operation: &Operation) -> String {
 pub(super) fn abbreviate(value: &Value) -> String {
     match value {
         Value::Text(text) => format!("{:?}", shorten(&without_padding(text))),
-        other => shorten(&without_padding(&other.to_string())),
+        Value::List(list) => long_lists::abbreviate(list, 0),
+        other => other.to_string(),
     }
 }
 
 /// A value in a witness: abbreviated, and with a [`fingerprint`] if that leaves anything out.
 pub(super) fn quote(value: &Value) -> String {
     let (text, abbreviation) = (value.to_string(), abbreviate(value));
-    if is_long(&text) || without_padding(&text) != text {
-        fingerprint::append(&abbreviation, &text)
-    } else {
+    let is_complete = match value {
+        Value::Text(_) => !is_long(&text) && without_padding(&text) == text,
+        _ => abbreviation == text,
+    };
+    if is_complete {
         abbreviation
+    } else {
+        fingerprint::append(&abbreviation, &text)
     }
 }
 
@@ -228,18 +262,6 @@ pub(super) fn left_behind(operation: &Operation) -> String {
     quote_option(operation.written())
 }
 
-/// What a replica holds in the end: `60000.000 ms  f1 holds x = "a" in the end`.
-pub(super) fn holds(at: Instant, replica: &str, key: &str, value: Option<&Value>) -> String {
-    let (clock, replica, key) = (clock(at), shorten(replica), shorten(key));
-    match value {
-        Some(value) => format!(
-            "{clock}  {replica} holds {key} = {} in the end",
-            quote(value)
-        ),
-        None => format!("{clock}  {replica} does not hold {key} in the end"),
-    }
-}
-
 /// `the write of "a"`, `the delete`.
 pub fn the_update(operation: &Operation) -> String {
     describe_update(operation, &abbreviate)
@@ -250,7 +272,12 @@ pub(super) fn quote_update(operation: &Operation) -> String {
     quote_update_in(operation, &StoryFormat::new(Clock::Times, []))
 }
 
-/// The same as part of a story.
+/// `their own write of "a"`.
+pub(super) fn their_own(update: &Operation) -> String {
+    quote_update(update).replacen("the", "their own", 1)
+}
+
+/// [`quote_update`] as part of a story.
 pub(super) fn quote_update_in(operation: &Operation, format: &StoryFormat<'_>) -> String {
     describe_update(operation, &|value| format.quote(value))
 }
@@ -292,6 +319,7 @@ fn asks(operation: &Operation, format: &StoryFormat<'_>) -> String {
     let key = object(operation);
     match &operation.function {
         Function::Read => format!("reads {key}"),
+        Function::Write(value) if operation.key.is_empty() => format!("writes {}", quote(value)),
         Function::Write(value) => format!("writes {key} = {}", quote(value)),
         Function::Delete => format!("deletes {key}"),
         Function::CompareAndSet { expected, new } => format!(
@@ -308,7 +336,7 @@ fn asks(operation: &Operation, format: &StoryFormat<'_>) -> String {
         Function::Dequeue => format!("dequeues from {key}"),
         Function::Acquire => format!("acquires {key}"),
         Function::Release => format!("releases {key}"),
-        Function::Create(value) => format!("creates {} among {key}", quote(value)),
+        Function::Create(value) => format!("creates {} in {key}", quote(value)),
         Function::Execute(text) => format!("executes {}", quote(text)),
     }
 }

@@ -7,7 +7,7 @@
 
 use serde::Serialize;
 
-use super::{Completion, History, HistoryEvent, Operation, Place, Value};
+use super::{Completion, Function, History, HistoryEvent, Operation, Place, SetMerge, Value};
 
 /// One event, as it stands on its line.
 #[derive(Serialize)]
@@ -40,14 +40,22 @@ pub(super) struct Line<'a> {
 struct Header {
     schema: u64,
     events: usize,
+    /// How the store merges sets; omitted if no element is removed, because it then makes no difference.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    sets: Option<&'static str>,
 }
 
 pub(super) fn header(history: &History) -> String {
+    let is_removal = |it: &Operation| matches!(it.function, Function::Remove(_));
     let header = Header {
         schema: super::SCHEMA,
         events: history.len(),
+        sets: history
+            .set_merge()
+            .filter(|_| history.operations().any(is_removal))
+            .map(SetMerge::name),
     };
-    serde_json::to_string(&header).expect("it holds only numbers")
+    serde_json::to_string(&header).expect("it holds only numbers and strings")
 }
 
 pub(super) fn lines(history: &History) -> impl Iterator<Item = String> + '_ {

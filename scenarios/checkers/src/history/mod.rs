@@ -76,6 +76,29 @@ pub enum Source {
     Nobody,
 }
 
+/// How a store resolves an insertion and a removal of one element of a set, if neither update had seen the other.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[non_exhaustive]
+pub enum SetMerge {
+    /// The element stays.
+    AddWins,
+    /// The element is removed.
+    RemoveWins,
+}
+
+impl SetMerge {
+    /// Every rule.
+    pub const ALL: &'static [Self] = &[Self::AddWins, Self::RemoveWins];
+
+    /// Its name in the header of a history.
+    pub const fn name(self) -> &'static str {
+        match self {
+            Self::AddWins => "add-wins",
+            Self::RemoveWins => "remove-wins",
+        }
+    }
+}
+
 /// What is kept beside an operation, all of it made from the history.
 #[derive(Clone, Debug)]
 struct Standing {
@@ -92,6 +115,7 @@ struct Standing {
 struct Key {
     name: Arc<str>,
     first_use: OperationId,
+    first_update: Option<OperationId>,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -119,12 +143,24 @@ pub struct History {
     first_beyond_keys: Option<OperationId>,
     /// Compare-and-sets that failed since their keys held something else.
     mismatches: BTreeSet<OperationId>,
+    set_merge: Option<SetMerge>,
 }
 
 impl History {
     /// A history in which nothing has happened.
     pub fn new() -> Self {
         Self::default()
+    }
+
+    /// Declares how the store merges concurrent updates of a set. With `None`, the default, updates take effect in real-time order.
+    #[must_use]
+    pub fn with_set_merge(self, set_merge: Option<SetMerge>) -> Self {
+        Self { set_merge, ..self }
+    }
+
+    /// How the store merges concurrent updates of a set, if it does.
+    pub fn set_merge(&self) -> Option<SetMerge> {
+        self.set_merge
     }
 
     /// An operation begins.
@@ -148,6 +184,9 @@ impl History {
             self.first_beyond_keys.get_or_insert(id);
         }
         let key = self.intern(&invocation.key, id);
+        if invocation.function.is_update() && self.first_update(key).is_none() {
+            self.key_mut(key).first_update = Some(id);
+        }
         if let Some(value) = invocation.function.written() {
             self.note_write(id, key, value);
         }
@@ -353,6 +392,11 @@ impl History {
             .name
     }
 
+    /// The first update of a key, whose function shows what kind of object the key names.
+    pub(crate) fn first_update(&self, key: KeyId) -> Option<OperationId> {
+        self.key_names.get(key.0 as usize)?.first_update
+    }
+
     /// How many keys there are.
     pub fn key_count(&self) -> usize {
         self.key_names.len()
@@ -434,6 +478,7 @@ impl History {
         self.key_names.push(Key {
             name: name.clone(),
             first_use,
+            first_update: None,
         });
         KeyId(key)
     }
@@ -479,6 +524,9 @@ impl History {
             self.first_beyond_keys = None;
         }
         let key = self.key_id(id);
+        if self.first_update(key) == Some(id) {
+            self.key_mut(key).first_update = None;
+        }
         if self.repeated.last() == Some(&id) {
             self.repeated.pop();
         } else if let Some(value) = self.operation(id).written() {
@@ -492,6 +540,10 @@ impl History {
             self.key_names.pop();
             self.keys.remove_last(hash(&operation.key, 0), key.0);
         }
+    }
+
+    fn key_mut(&mut self, key: KeyId) -> &mut Key {
+        self.key_names.get_mut(key.0 as usize).expect("a known key")
     }
 
     fn process_mut(&mut self, process: ProcessId) -> &mut Process {

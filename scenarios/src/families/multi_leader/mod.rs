@@ -128,7 +128,7 @@ impl Family for Settings {
     fn makes_values(&self) -> Option<&'static str> {
         match self.conflicts {
             Conflicts::Merge | Conflicts::Handler | Conflicts::Edits => {
-                Some("leaders make values of their own from concurrent writes")
+                Some("leaders merge concurrent writes into values that no client wrote")
             }
             _ => None,
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::checkers::story::{object, quote_or_nothing, tell};
+use crate::checkers::story::{counted, object, quote_or_nothing, tell};
 use crate::checkers::{
     Finding, InitialState, Model, NullRead, Question, Ruling, Unsupported, Witness,
 };
@@ -111,7 +111,7 @@ fn all_choices(history: &History, ambiguous: &[OperationId], proofs: &[Witness])
     operations.dedup();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
     story.push(format!(
-        "Whichever updates the ambiguous reads saw: {}",
+        "Some reads could have seen several updates, and no choice is legal. For example: {}",
         last.story.last().map_or("", String::as_str)
     ));
     Witness::new(history, operations, last.at, last.summary.clone(), story)
@@ -279,10 +279,10 @@ impl Gathered<'_> {
             _ => operation.returned(),
         };
         format!(
-            "{} of {} could come from several updates, so a read does not identify its update (and {} such reads), and {then}",
-            quote_or_nothing(read),
+            "a read of {} that returned {} could have seen several updates ({} in all), and {then}",
             object(operation),
-            self.ambiguous.len(),
+            quote_or_nothing(read),
+            counted(self.ambiguous.len(), "such read"),
         )
     }
 

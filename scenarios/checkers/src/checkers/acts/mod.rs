@@ -27,8 +27,8 @@ pub(super) use clocks::Clocks;
 pub(super) use gather::{Judged, Objects, settle};
 pub(super) use graph::{Graph, Step, Why, acts_on, shortened};
 
-use crate::checkers::story::{object, quote_option};
-use crate::history::{Completion, Function, History, KeyId, OperationId};
+use crate::checkers::story::{object, quote};
+use crate::history::{Function, History, KeyId, OperationId};
 
 /// An act, by the order of invocation.
 pub(crate) type ActId = usize;
@@ -129,16 +129,20 @@ impl Act {
     }
 }
 
-/// The value that an operation put there or found, for stories.
-pub(crate) fn value_of(history: &History, act: &Act) -> String {
+/// An act in a story: `the write of x = 1`, `the delete of x`, `the read of x = 1`.
+pub(crate) fn describe(history: &History, act: &Act) -> String {
     let operation = history.operation(act.operation);
-    let value = match (&operation.function, act.role) {
-        (Function::CompareAndSet { expected, .. }, Role::Read(_)) => expected.as_ref(),
-        (_, Role::Write) => operation.written(),
-        (_, Role::Read(_)) => match operation.completion() {
-            Some(Completion::Ok(value)) => value.as_ref(),
-            _ => None,
-        },
+    let key = object(operation);
+    let (noun, value) = match (&operation.function, act.role) {
+        (Function::Delete, _) => return format!("the delete of {key}"),
+        (Function::Append(part), _) => return format!("the append of {} to {key}", quote(part)),
+        (Function::CompareAndSet { expected, .. }, Role::Read(_)) => ("read", expected.as_ref()),
+        (_, Role::Read(_)) => ("read", operation.returned()),
+        (_, Role::Write) => ("write", operation.written()),
     };
-    format!("{} = {}", object(operation), quote_option(value))
+    match value {
+        None => format!("the {noun} that found nothing in {key}"),
+        Some(value) if operation.key.is_empty() => format!("the {noun} of {}", quote(value)),
+        Some(value) => format!("the {noun} of {key} = {}", quote(value)),
+    }
 }

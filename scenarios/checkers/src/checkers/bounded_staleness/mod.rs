@@ -21,7 +21,7 @@ use seedbed_sim::Span;
 use crate::history::{History, HistoryEvent, OperationId};
 use crate::measures::{Behind, each_read};
 
-use super::story::{between, left_behind, object, quote_option, quote_update, tell, user};
+use super::story::{between, object, quote_option, quote_update, tell, user};
 use super::{Order, Question, Ruling, Terms, Unsupported, Witness};
 
 const NO_READS: &str = "no read shows how old it was";
@@ -133,11 +133,11 @@ fn stale(history: &History, asked: &Terms, behind: &Behind) -> Witness {
         between(seedbed_sim::Instant::from_nanos(effective), read.invoked_at),
     ));
     let summary = format!(
-        "{} read {} and got {}, not {}: {}",
+        "{} read {} and got {}, missing {}: {}",
         user(read),
         object(read),
         quote_option(read.returned()),
-        left_behind(update),
+        quote_update(update),
         in_words(behind.versions, behind.time),
     );
     let at = read.completed.as_ref().expect("the read has ended").at;

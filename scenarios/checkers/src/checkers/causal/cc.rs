@@ -4,7 +4,7 @@ use crate::checkers::{Question, Ruling, Unsupported, Witness};
 use crate::history::History;
 
 use super::order::{CausalOrder, NoOrder, links, tell_pattern};
-use crate::checkers::acts::{Acts, Judged, Objects, Role, Source, settle, value_of};
+use crate::checkers::acts::{Acts, Judged, Objects, Role, Source, describe, settle};
 
 /// See the [module](self).
 ///
@@ -36,10 +36,8 @@ pub(super) fn bad_reads(order: &CausalOrder<'_>, guarantee: &str) -> Vec<Witness
             Role::Read(Source::Initial) => {
                 if let Some(write) = known.next() {
                     let why = format!(
-                        "WriteCOInitRead: {} was there before anything was written, though the write of {} is in \
-                         the read's past",
-                        value_of(history, act),
-                        value_of(history, &acts.all[write]),
+                        "the read causally depends on {}, but returned the initial value",
+                        describe(history, &acts.all[write]),
                     );
                     let mut shown = vec![write];
                     if found.is_empty() {
@@ -53,9 +51,8 @@ pub(super) fn bad_reads(order: &CausalOrder<'_>, guarantee: &str) -> Vec<Witness
                 let newer = known.find(|&it| it != older && order.has_behind(it, older));
                 if let Some(newer) = newer {
                     let why = format!(
-                        "WriteCORead: {} had been overwritten by {}, which is in the read's past",
-                        value_of(history, act),
-                        value_of(history, &acts.all[newer]),
+                        "the read causally depends on {}, which overwrote the value that it returned",
+                        describe(history, &acts.all[newer]),
                     );
                     let mut shown = vec![older, newer];
                     if found.is_empty() {

@@ -12,6 +12,8 @@ use super::order::{CausalOrder, NoOrder, tell_cycle};
 use crate::checkers::acts::{Acts, Graph, Judged, Objects, Why, settle};
 
 const GUARANTEE: &str = "causal convergence";
+/// *CyclicCF*.
+const NO_COMMON_ORDER: &str = "no single order of the writes fits all reads";
 
 /// See the [module](self).
 ///
@@ -53,7 +55,7 @@ fn judge(history: &History, acts: &Acts, budget_states: u64, bytes: u64) -> Judg
     match graph.order() {
         Ok(_) => (Ok(Vec::new()), states),
         Err(cycle) => {
-            let witness = tell_cycle(history, acts, &cycle, "CyclicCF", GUARANTEE);
+            let witness = tell_cycle(history, acts, &cycle, NO_COMMON_ORDER, GUARANTEE);
             (Ok(vec![witness]), states)
         }
     }

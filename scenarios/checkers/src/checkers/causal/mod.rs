@@ -47,7 +47,7 @@
 //! # What real tools do
 //!
 //! Bouajjani's group has the patterns checked by Datalog and by AWDIT; Plume and DBCop do the same for transactions. They
-//! print that a history is wrong; here the pattern is named and its operations are told.
+//! print that a history is wrong; here the pattern is described in plain words, with its operations.
 
 pub(super) mod cc;
 pub(super) mod ccv;

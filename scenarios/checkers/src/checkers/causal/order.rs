@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 
 use crate::checkers::Witness;
-use crate::checkers::story::tell;
+use crate::checkers::story::{capital, tell, user};
+use crate::checkers::unwritten::{sibling_writes, siblings_reason};
 use crate::history::{History, OperationId};
 
 use crate::checkers::acts::{
-    ActId, Acts, Clocks, Graph, Role, Source, Step, Why, acts_on, shortened, value_of,
+    ActId, Acts, Clocks, Graph, Role, Source, Step, Why, acts_on, describe, shortened,
 };
 
 /// Causal order: session order, and every write before the reads of its value.
@@ -46,7 +47,9 @@ impl<'a> CausalOrder<'a> {
             }
         } else {
             let order = Graph::new(acts, |_| true).order().map_err(|cycle| {
-                let witness = tell_cycle(history, acts, &cycle, "CyclicCO", guarantee);
+                // CyclicCO.
+                let pattern = "causality forms a cycle";
+                let witness = tell_cycle(history, acts, &cycle, pattern, guarantee);
                 NoOrder::Violated(Box::new(witness))
             })?;
             for act in order {
@@ -91,10 +94,15 @@ impl Acts {
 pub(crate) fn thin_air_read(history: &History, acts: &Acts, guarantee: &str) -> Option<Witness> {
     let is_thin = |act: &ActId| acts.all[*act].role == Role::Read(Source::Nobody);
     let read = (0..acts.all.len()).find(is_thin)?;
-    let why = format!(
-        "ThinAirRead: nobody wrote {}",
-        value_of(history, &acts.all[read])
-    );
+    let act = &acts.all[read];
+    let why = match sibling_writes(history, history.operation(act.operation)).len() {
+        0 | 1 => format!("{} matches no successful write", describe(history, act)),
+        count => format!(
+            "{} is not legal, because {}",
+            describe(history, act),
+            siblings_reason(count)
+        ),
+    };
     Some(tell_pattern(history, acts, &[read], &why, guarantee))
 }
 
@@ -158,29 +166,17 @@ pub(crate) fn links(acts: &Acts, from: ActId, to: ActId) -> Vec<ActId> {
     links.map(|index| way[index].0).collect()
 }
 
-fn capital(text: &str) -> String {
-    let mut chars = text.chars();
-    let first = chars.next().into_iter().flat_map(char::to_uppercase);
-    first.chain(chars).collect()
-}
-
 fn tell_step(history: &History, acts: &Acts, earlier: ActId, later: ActId, why: Why) -> String {
-    let told = |act: ActId| {
-        let verb = if acts.all[act].is_read() {
-            "read"
-        } else {
-            "write"
-        };
-        format!("the {verb} of {}", value_of(history, &acts.all[act]))
-    };
-    let (one, other) = (told(earlier), told(later));
+    let [one, other] = [earlier, later].map(|act| describe(history, &acts.all[act]));
     match why {
         Why::Session => format!("{one} comes before {other} in their session"),
         Why::Read => format!("{one} comes before {other}, which found its value"),
         Why::Knot => format!("{one} comes before {other}"),
         Why::Known(read) => {
-            let user = crate::checkers::story::user(history.operation(acts.all[read].operation));
-            format!("{one} comes before {other}, since {user} knew of both and found the latter")
+            let user = user(history.operation(acts.all[read].operation));
+            format!(
+                "{one} comes before {other}, since {user} had seen the first and then read the second"
+            )
         }
     }
 }

@@ -6,12 +6,15 @@
 //! have nothing to add, or a write would have to come before itself.
 
 use crate::checkers::acts::{
-    ActId, Acts, Clocks, Graph, Role, Source, Why, acts_on, shortened, value_of,
+    ActId, Acts, Clocks, Graph, Role, Source, Why, acts_on, describe, shortened,
 };
 use crate::checkers::{Budget, Witness};
 use crate::history::History;
 
 use super::order::{tell_cycle, tell_pattern};
+
+/// *CyclicHB*.
+const NO_SESSION_ORDER: &str = "no order of the writes fits the reads of one session";
 
 /// What `hb` grows from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -142,7 +145,7 @@ impl<'a> Saturation<'a> {
                 self.history,
                 acts,
                 &cycle,
-                "CyclicHB",
+                NO_SESSION_ORDER,
                 guarantee,
             ));
         }
@@ -156,7 +159,7 @@ impl<'a> Saturation<'a> {
                     self.history,
                     acts,
                     &cycle,
-                    "CyclicHB",
+                    NO_SESSION_ORDER,
                     guarantee,
                 ));
             }
@@ -174,13 +177,12 @@ impl<'a> Saturation<'a> {
         None
     }
 
+    /// *WriteHBInitRead*.
     fn tell_initial(&self, write: ActId, read: ActId, guarantee: &str) -> Witness {
         let (history, acts) = (self.history, self.acts);
         let why = format!(
-            "WriteHBInitRead: {} was there before anything was written, though by what the session had read the write \
-             of {} came before",
-            value_of(history, &acts.all[read]),
-            value_of(history, &acts.all[write]),
+            "the session's reads put {} before the read that returned its initial value",
+            describe(history, &acts.all[write]),
         );
         let way = self.graph().path(write, read).unwrap_or_default();
         let mut shown: Vec<ActId> = acts_on(&shortened(&way))

@@ -15,7 +15,7 @@ use std::collections::BTreeSet;
 
 use crate::history::{History, OperationId, Place};
 
-use super::super::story::{capital, holds, object, quote_update, tell, user};
+use super::super::story::{capital, noun, object, quote_update, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::objects::{Eye, Kind, Look, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
@@ -129,20 +129,20 @@ fn discarded(
             let ended = history.operation(read).completed.as_ref();
             ended.expect("a look has ended").at
         }
-        Eye::End(replica) => {
-            story.push(holds(question.at, replica, &update.key, look.value));
+        Eye::End(holding) => {
+            story.push(holding.line(question.at));
             question.at
         }
     };
     story.push(format!(
-        "{} and {} were concurrent and both acknowledged, but no client ever saw the first: no-discarded-conflict is violated.",
+        "{} and {} were concurrent and both acknowledged, but the first was dropped before any client saw it: no-discarded-conflict is violated.",
         capital(&quote_update(update)),
         quote_update(winner)
     ));
     let summary = format!(
-        "{}'s acknowledged {} to {} was silently discarded: {}'s concurrent one was kept",
+        "{}'s acknowledged {} of {} was silently discarded in favour of {}'s concurrent update",
         user(update),
-        update.function.name(),
+        noun(update),
         object(update),
         user(winner)
     );

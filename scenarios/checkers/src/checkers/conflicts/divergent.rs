@@ -12,8 +12,9 @@
 
 use crate::history::{History, KeyId, Operation, OperationId, Value};
 
-use super::super::story::{holds, shorten, tell};
-use super::super::{Question, ReplicaContents, Ruling, Unsupported, Witness};
+use super::super::holding::Holding;
+use super::super::story::tell;
+use super::super::{Question, Ruling, Unsupported, Witness};
 use super::lost_update::updates;
 use super::objects::{Kind, kinds, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
@@ -42,19 +43,13 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
         conflicts = true;
         let key = KeyId(index as u32);
         let name = history.key_name(key);
-        let held = state
-            .replicas
-            .iter()
-            .filter_map(|it| Some((it, it.get(name)?)));
-        let held: Vec<(&ReplicaContents, &Value)> = held.collect();
-        let Some((one, others)) = held.split_first() else {
+        let held = Holding::all(state, name);
+        let mut held = held.into_iter().filter_map(|it| Some((it, it.value?)));
+        let Some((one, value)) = held.next() else {
             continue;
         };
-        for other in others {
-            if one.1 != other.1 && !is_behind(history, key, one.1, other.1) {
-                witnesses.push(told(question, key, conflict, [*one, *other]));
-            }
-        }
+        let other = held.find(|(_, other)| !is_behind(history, key, value, other));
+        witnesses.extend(other.map(|(other, _)| told(question, key, conflict, [one, other])));
     }
     if !conflicts {
         let reason = match kinds.contains(&Kind::Whole) {
@@ -102,31 +97,28 @@ fn told(
     question: &Question<'_>,
     key: KeyId,
     (first, second): (OperationId, OperationId),
-    held: [(&ReplicaContents, &Value); 2],
+    held: [Holding<'_>; 2],
 ) -> Witness {
     let history = question.history;
-    let name = history.key_name(key);
     let mut operations: Vec<OperationId> = held
         .iter()
-        .flat_map(|(_, value)| shown(history, key, Some(value)))
+        .flat_map(|it| shown(history, key, it.value))
         .collect();
     operations.extend([first, second]);
     operations.sort_unstable();
     operations.dedup();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-    for (replica, value) in held {
-        story.push(holds(question.at, &replica.name, name, Some(value)));
-    }
+    story.extend(held.iter().map(|it| it.line(question.at)));
     story.push(
-        "The updates were concurrent, replication has settled, and neither replica is behind, so they resolved the same \
+        "The updates were concurrent, replication has settled, and no replica is behind, so the replicas resolved the same \
          conflict differently: no-divergent-handler is violated."
             .to_owned(),
     );
     let summary = format!(
-        "{} and {} resolved the same updates of {} differently",
-        shorten(&held[0].0.name),
-        shorten(&held[1].0.name),
-        shorten(name)
+        "{} resolved the same updates of {} differently from {}",
+        held[0].replicas(),
+        held[0].key_name(),
+        held[1].replicas()
     );
     Witness::new(history, operations, question.at, summary, story)
 }

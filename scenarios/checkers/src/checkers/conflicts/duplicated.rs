@@ -15,7 +15,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
-use super::super::story::{clock, holds, object, quote, shorten, tell, user};
+use super::super::story::{counted, object, omitted, quote, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::lost_update::{Sum, updates};
 use super::nothing_to_judge;
@@ -104,14 +104,15 @@ impl Key<'_> {
                     continue;
                 }
                 let reason = format!(
-                    "{} appears {times} times, and {}: no-duplicated-effect is violated.",
+                    "{} appears {}, but {}: no-duplicated-effect is violated.",
                     quote(&element),
+                    so_often(times),
                     match self.kind {
                         Kind::Set => "a set holds an element once".to_owned(),
                         _ => format!("was appended {}", so_often(allowed)),
                     }
                 );
-                let summary = format!("{} is there {times} times", quote(&element));
+                let summary = format!("{} appears {}", quote(&element), so_often(times));
                 witnesses.push(self.told(by, look, &summary, reason));
                 told.insert(element);
             }
@@ -156,12 +157,22 @@ impl Key<'_> {
             }
             let told = began.saturating_sub(TOLD_MAX);
             let by: Vec<OperationId> = additions[told..began].iter().map(|(it, _)| *it).collect();
+            let by_then = match look.eye {
+                Eye::Read(_) => " before the read ended",
+                Eye::End(_) => "",
+            };
             let reason = format!(
-                "All attempted additions add up to {possible}, but the value is {held}, so one took effect twice: \
-                 no-duplicated-effect is violated."
+                "Clients requested {}{by_then}, for a total of {possible}, but the value is {held}, so some took effect more than \
+                 once: no-duplicated-effect is violated.",
+                counted(began, "addition")
             );
-            let summary = format!("the value is {held}, but additions total only {possible}");
-            witnesses.push(self.told(&by, look, &summary, reason));
+            let summary = format!("the value is {held}, but the additions total only {possible}");
+            let mut witness = self.told(&by, look, &summary, reason);
+            let last = witness.story.len() - 1;
+            witness
+                .story
+                .splice(last..last, omitted(told, "earlier addition"));
+            witnesses.push(witness);
         }
         Ok(())
     }
@@ -226,26 +237,20 @@ impl Key<'_> {
         let (history, at) = (self.history(), self.question.at);
         let mut operations = by.to_vec();
         let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-        let key = by
-            .first()
-            .map_or_else(String::new, |it| object(history.operation(*it)));
         let (at, who) = match look.eye {
             Eye::Read(read) => {
                 story.push(tell(history, read));
                 operations.push(read);
                 let reader = history.operation(read);
                 let at = reader.completed.as_ref().map_or(at, |it| it.at);
-                (at, format!("{} read {key}", user(reader)))
+                (at, format!("{} read {}", user(reader), object(reader)))
             }
-            Eye::End(replica) => {
-                story.push(match look.value {
-                    Some(value) if value.as_list().is_some_and(|it| it.len() > LIST_TOLD_MAX) => {
-                        let replica = shorten(replica);
-                        format!("{}  {replica} holds {key} in the end", clock(at))
-                    }
-                    value => holds(at, replica, &key, value),
-                });
-                (at, format!("{} holds {key}", shorten(replica)))
+            Eye::End(holding) => {
+                story.push(holding.line(at));
+                (
+                    at,
+                    format!("{} {}", holding.replicas_hold(), holding.key_name()),
+                )
             }
         };
         story.push(reason);
@@ -255,9 +260,6 @@ impl Key<'_> {
 
 /// No more additions are told than this.
 const TOLD_MAX: usize = 6;
-
-/// Longer lists are not told.
-const LIST_TOLD_MAX: usize = 32;
 
 fn so_often(times: u64) -> String {
     match times {

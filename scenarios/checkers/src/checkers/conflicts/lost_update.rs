@@ -19,9 +19,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::history::{Function, History, KeyId, Operation, OperationId, Place, SessionId, Source};
+use crate::history::{
+    Function, History, KeyId, Operation, OperationId, Place, SessionId, Source, Value,
+};
 
-use super::super::story::{capital, holds, object, quote, quote_update, shorten, tell, user};
+use super::super::holding::Holding;
+use super::super::story::{capital, object, omitted, quote, quote_update, tell, user};
 use super::super::{InitialState, NullRead, Question, Ruling, Unsupported, Witness};
 use super::objects::{Kind, Look, elements, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
@@ -61,10 +64,10 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     }
     let updates = updates(history);
     for (index, kind) in kinds.iter().enumerate() {
-        let (updates, looks) = (&updates[index], &looks[index]);
+        let updates = &updates[index];
         let ruled = match kind {
-            Kind::List => of_list(question, updates, looks, &mut witnesses),
-            Kind::Counter => of_counter(question, updates, looks, &mut witnesses),
+            Kind::List => of_list(question, updates, &mut witnesses),
+            Kind::Counter => of_counter(question, updates, &mut witnesses),
             _ => continue,
         };
         match ruled {
@@ -272,7 +275,7 @@ pub(super) fn from_one_version(one: ReadModifyWrite, other: ReadModifyWrite) -> 
 
 fn same_base(history: &History, one: ReadModifyWrite, other: ReadModifyWrite) -> Witness {
     let base = match one.base {
-        Base::Beginning => "what was there at first".to_owned(),
+        Base::Beginning => "the initial value".to_owned(),
         Base::Write(write) => quote_update(history.operation(write)),
     };
     let (first, second) = (
@@ -336,15 +339,15 @@ fn told(
 fn of_list(
     question: &Question<'_>,
     appends: &[&Operation],
-    looks: &[Look<'_>],
     witnesses: &mut Vec<Witness>,
 ) -> Result<(), String> {
     let history = question.history;
     let known = appends.iter().filter_map(|it| appended(it)).collect();
     let state = question.contents()?;
     let key = appends.first().map_or("", |it| &it.key);
-    for (replica, look) in state.replicas_of(key).zip(looks.iter().filter(at_the_end)) {
-        let held = elements(look.value, &known)?;
+    let mut reported = BTreeSet::new();
+    for holding in Holding::all(state, key) {
+        let held = elements(holding.value, &known)?;
         let is_there = |it: &&Operation| appended(it).is_some_and(|e| held.contains_key(e));
         let missing = appends
             .iter()
@@ -357,11 +360,11 @@ fn of_list(
                 .filter(|it| !history.surely_before(it.id, lost.id))
                 .map(|it| it.id)
                 .next();
-            let Some(other) = other else {
+            let Some(other) = other.filter(|_| reported.insert(lost.id)) else {
                 continue;
             };
             let mut story = vec![tell(history, lost.id), tell(history, other)];
-            story.push(holds(question.at, &replica.name, &lost.key, look.value));
+            story.push(holding.line(question.at));
             story.push(format!(
                 "{} was acknowledged and is not there, though {} is: no-lost-update is violated.",
                 capital(&quote_update(lost)),
@@ -390,15 +393,14 @@ fn of_list(
 fn of_counter(
     question: &Question<'_>,
     additions: &[&Operation],
-    looks: &[Look<'_>],
     witnesses: &mut Vec<Witness>,
 ) -> Result<(), String> {
     let history = question.history;
     let sum = Sum::new(question, additions)?;
     let state = question.contents()?;
     let key = additions.first().map_or("", |it| &it.key);
-    for (replica, look) in state.replicas_of(key).zip(looks.iter().filter(at_the_end)) {
-        let held = sum.held(look)?;
+    for holding in Holding::all(state, key) {
+        let held = Sum::held(holding.value)?;
         if !sum.is_short(held) {
             continue;
         }
@@ -408,24 +410,19 @@ fn of_counter(
             .map(|it| it.id)
             .collect();
         let told = acknowledged.len().saturating_sub(Sum::TOLD_MAX);
-        let mut story: Vec<String> = Vec::new();
-        if told > 0 {
-            story.push(format!(
-                "{told} additions come before these, all acknowledged."
-            ));
-        }
-        story.extend(acknowledged[told..].iter().map(|&id| tell(history, id)));
-        let name = &additions[0].key;
-        story.push(holds(question.at, &replica.name, name, look.value));
+        let shown = acknowledged[told..].iter();
+        let mut story: Vec<String> = shown.map(|&id| tell(history, id)).collect();
+        story.extend(omitted(told, "earlier addition"));
+        story.push(holding.line(question.at));
         story.push(format!(
-            "The acknowledged additions add up to {}, but the value is {held}, so at least one was overwritten: \
+            "All acknowledged additions together make {}, but the value is {held}, so at least one was overwritten: \
              no-lost-update is violated.",
             sum.acknowledged
         ));
         let summary = format!(
-            "{} holds {} = {held}, though acknowledged additions add up to {}",
-            shorten(&replica.name),
-            shorten(name),
+            "{} {} = {held}, but the acknowledged additions total {}",
+            holding.replicas_hold(),
+            holding.key_name(),
             sum.acknowledged
         );
         let operations = acknowledged[told..].to_vec();
@@ -486,9 +483,9 @@ impl Sum {
         Ok(sum)
     }
 
-    /// What a look at the counter shows.
-    pub(super) fn held(&self, look: &Look<'_>) -> Result<i128, String> {
-        match look.value {
+    /// The number that a counter holds.
+    fn held(value: Option<&Value>) -> Result<i128, String> {
+        match value {
             None => Ok(0),
             Some(value) => {
                 let number = value.as_int().map(i128::from);
@@ -519,7 +516,7 @@ pub(in crate::checkers) fn updates(history: &History) -> Vec<Vec<&Operation>> {
     updates
 }
 
-fn appended(operation: &Operation) -> Option<&crate::history::Value> {
+fn appended(operation: &Operation) -> Option<&Value> {
     match &operation.function {
         Function::Append(element) => Some(element),
         _ => None,

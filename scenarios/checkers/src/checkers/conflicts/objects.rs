@@ -2,6 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::checkers::holding::Holding;
 use crate::checkers::{NullRead, Question};
 use crate::history::{Function, History, KeyId, OperationId, Place, Value};
 
@@ -62,12 +63,12 @@ pub(in crate::checkers) fn kinds(history: &History) -> Vec<Kind> {
 }
 
 /// Who looked.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+#[derive(Clone, Copy, Debug)]
 pub(in crate::checkers) enum Eye<'a> {
     /// A read.
     Read(OperationId),
-    /// Whoever asked what this replica holds in the end.
-    End(&'a str),
+    /// The replicas that hold this value in the end.
+    End(Holding<'a>),
 }
 
 /// What somebody saw of a key.
@@ -92,7 +93,7 @@ impl Look<'_> {
     }
 }
 
-/// By key: all looks at it, reads in order of invocation and then the end.
+/// By key: all looks at it, reads in order of invocation and then each distinct final value.
 pub(in crate::checkers) fn looks<'a>(question: &Question<'a>) -> Vec<Vec<Look<'a>>> {
     let history = question.history;
     let mut looks: Vec<Vec<Look<'a>>> = vec![Vec::new(); history.key_count()];
@@ -113,18 +114,15 @@ pub(in crate::checkers) fn looks<'a>(question: &Question<'a>) -> Vec<Vec<Look<'a
         });
     }
     let end = history.end();
-    for replica in question.contents().iter().flat_map(|it| &it.replicas) {
+    if let Ok(state) = question.contents() {
         for (index, looks) in looks.iter_mut().enumerate() {
-            let key = history.key_name(KeyId(index as u32));
-            if !replica.is_there_for(key) {
-                continue;
-            }
-            looks.push(Look {
-                eye: Eye::End(&replica.name),
-                value: replica.get(key),
+            let holdings = Holding::all(state, history.key_name(KeyId(index as u32)));
+            looks.extend(holdings.into_iter().map(|holding| Look {
+                eye: Eye::End(holding),
+                value: holding.value,
                 began: end,
                 ended: end,
-            });
+            }));
         }
     }
     looks

@@ -6,13 +6,17 @@
 //! trees' merges), a merge that takes an absent key for one that is not known yet (DDIA chapter 5: siblings need
 //! tombstones), a backup that was restored.
 //!
+//! This check goes by real time, as a user does, even in an add-wins set. There a removal that had not seen an insertion is durable
+//! by the set's rule, and yet the element comes back.
+//!
 //! While a run goes on, a read that finds a deleted value is only stale; it takes the final contents to tell. Where
 //! somebody had found the key absent in between, the story says so. O(n + replicas × keys × deletes of the key).
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
-use super::super::story::{capital, holds, object, quote, quote_update, shorten, tell, user};
-use super::super::{Question, ReplicaContents, Ruling, Unsupported, Witness};
+use super::super::holding::Holding;
+use super::super::story::{capital, object, quote, quote_update, tell, user};
+use super::super::{Question, Ruling, Unsupported, Witness};
 use super::objects::{Eye, Kind, Look, kinds, looks};
 use super::{nothing_to_judge, why_no_reads_name_writes};
 
@@ -47,8 +51,8 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
         let Some(first) = updates.first() else {
             continue;
         };
-        for replica in state.replicas_of(&first.key) {
-            let Some(value) = replica.get(&first.key) else {
+        for holding in Holding::all(state, &first.key) {
+            let Some(value) = holding.value else {
                 continue;
             };
             let back = match kind {
@@ -57,7 +61,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
                 _ => None,
             };
             witnesses
-                .extend(back.map(|(write, delete)| told(question, replica, write, delete, looks)));
+                .extend(back.map(|(write, delete)| told(question, holding, write, delete, looks)));
         }
     }
     Ok(Ruling::from_witnesses(witnesses, 0))
@@ -111,7 +115,7 @@ fn of_set(
 
 fn told(
     question: &Question<'_>,
-    replica: &ReplicaContents,
+    holding: Holding<'_>,
     write: OperationId,
     delete: OperationId,
     looks: &[Look<'_>],
@@ -129,21 +133,31 @@ fn told(
     let mut story = vec![tell(history, write), tell(history, delete)];
     story.extend(gone.map(|read| tell(history, read)));
     operations.push(delete);
-    let value = replica.get(&writer.key);
-    story.push(holds(question.at, &replica.name, &writer.key, value));
-    let what = match &deleter.function {
-        Function::Remove(element) => quote(element),
-        _ => writer.written().map_or_else(String::new, quote),
+    story.push(holding.line(question.at));
+    let key = object(writer);
+    let (what, written, deleted) = match &deleter.function {
+        Function::Remove(element) => (
+            format!("{} in {key}", quote(element)),
+            "inserted the element",
+            "removed",
+        ),
+        _ => (
+            format!(
+                "{key} = {}",
+                writer.written().map_or_else(String::new, quote)
+            ),
+            "wrote that value",
+            "deleted",
+        ),
     };
     story.push(format!(
-        "{} was acknowledged after {}, and nobody wrote {what} again: no-resurrected-delete is violated.",
+        "{} was acknowledged after {}, and nobody {written} again: no-resurrected-delete is violated.",
         capital(&quote_update(deleter)),
         quote_update(writer),
     ));
     let summary = format!(
-        "{} holds {what} of {} again, which {} had deleted",
-        shorten(&replica.name),
-        object(writer),
+        "{} {what} again after {} {deleted} it",
+        holding.replicas_hold(),
         user(deleter)
     );
     Witness::new(history, operations, question.at, summary, story)

@@ -47,13 +47,13 @@ fn told(question: &Question<'_>, first: OperationId, second: OperationId) -> Wit
         tell(history, first),
         tell(history, second),
         format!(
-            "Both are number {number} of {}, so references to one now point to the other: no-reused-number is violated.",
+            "Both are number {number} in {}, so references to one now point to the other: no-reused-number is violated.",
             object(other)
         ),
     ];
     let value = |operation: &Operation| quote_option(operation.function.argument().as_ref());
     let summary = format!(
-        "{} and {} were both given number {number} of {}",
+        "{} and {} were both given number {number} in {}",
         value(one),
         value(other),
         object(other)

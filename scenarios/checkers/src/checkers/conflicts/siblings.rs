@@ -10,7 +10,7 @@
 
 use crate::history::{KeyId, OperationId};
 
-use super::super::story::{clock, shorten, tell, user};
+use super::super::story::{clock, counted, omitted, shorten, tell, user};
 use super::super::{Question, Ruling, Unsupported, Witness};
 use super::nothing_to_judge;
 use super::objects::{Eye, Kind, kinds, looks};
@@ -51,26 +51,27 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
             let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
             let name = shorten(history.key_name(key));
             let count = siblings.len();
-            // Stories tell when a read began, and witnesses stand where it ended.
-            let (began_at, at, who) = match look.eye {
+            let unshown = omitted(count - operations.len(), "more write");
+            let (at, summary) = match look.eye {
                 Eye::Read(read) => {
                     let reader = history.operation(read);
                     operations.push(read);
+                    story.push(tell(history, read));
                     let at = reader.completed.as_ref().map_or(question.at, |it| it.at);
-                    let who = format!("{} reads {name} and gets", user(reader));
-                    (reader.invoked_at, at, who)
+                    let who = user(reader);
+                    (at, format!("{who} read {name} and got {count} siblings"))
                 }
-                Eye::End(replica) => (
-                    question.at,
-                    question.at,
-                    format!("{} holds {name} with", shorten(replica)),
-                ),
+                Eye::End(holding) => {
+                    let fact = format!("{} {count} siblings of {name}", holding.replicas_hold());
+                    story.push(format!("{}  {fact} in the end", clock(question.at)));
+                    (question.at, fact)
+                }
             };
-            story.push(format!("{}  {who} {count} siblings", clock(began_at)));
+            story.extend(unshown);
             story.push(format!(
-                "At most {most} siblings were promised: no-sibling-explosion is violated."
+                "The key has {}, and the limit is {most}: no-sibling-explosion is violated.",
+                counted(count, "sibling")
             ));
-            let summary = format!("{who} {count} siblings");
             witnesses.push(Witness::new(history, operations, at, summary, story));
         }
     }

@@ -206,7 +206,7 @@ fn rules_on(history: &History, read: &Read, missed: OperationId) -> Witness {
     let (here, there) = (name(read.read), name(missed));
     let acknowledged = update.completed.as_ref().expect("it was acknowledged").at;
     story.push(format!(
-        "{} was acknowledged by {there}. {} later {here} accepted {} and then answered without it, so both act as \
+        "{} was acknowledged by {there}. {} later {here} accepted {} and then answered a read without the first update, so both act as \
          leader: no-split-brain is violated.",
         capital(&quote_update(update)),
         capital(&between(acknowledged, own.invoked_at)),

@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::checkers::conflicts::objects::{Kind, elements};
-use crate::checkers::story::{capital, holds, quote, quote_update, shorten, tell, user};
+use crate::checkers::story::{capital, counted, noun, omitted, quote, quote_update, tell, user};
 use crate::checkers::{InitialState, Question, Witness};
 use crate::history::{Function, History, Operation, OperationId, Value};
 
-use super::{Held, Wrong, acknowledged, phantom};
+use super::{Held, Wrong, acknowledged, phantom, sets};
 
 /// No more updates are told than this.
 const TOLD_MAX: usize = 6;
@@ -31,7 +31,7 @@ pub(super) fn judge(
     let history = question.history;
     let brought = brought(updates);
     let known: BTreeSet<&Value> = brought.keys().copied().collect();
-    let there = elements(held.value, &known)?;
+    let there = elements(held.holding.value, &known)?;
     for element in there.keys() {
         let by = brought.get(element).map_or(&[][..], Vec::as_slice);
         if by.iter().all(|it| history.operation(*it).is_fail()) {
@@ -39,7 +39,7 @@ pub(super) fn judge(
         }
     }
     let lost = match kind {
-        Kind::Set => lost_of_set(history, updates, &there),
+        Kind::Set => sets::lost_update(history, updates, &there, held),
         Kind::Queue => lost_of_queue(updates, &there),
         _ => acknowledged(updates).find(|it| element(it).is_some_and(|e| !there.contains_key(e))),
     };
@@ -63,30 +63,6 @@ fn element(operation: &Operation) -> Option<&Value> {
         Function::Append(it) | Function::Insert(it) | Function::Enqueue(it) => Some(it),
         _ => None,
     }
-}
-
-/// An insertion that is gone and no removal explains it, or a removal that is undone.
-fn lost_of_set<'a>(
-    history: &History,
-    updates: &'a [&'a Operation],
-    there: &BTreeMap<Value, u64>,
-) -> Option<&'a Operation> {
-    // What can come after an update in some legal order, of those that undo it.
-    let undone = |update: &Operation, undoes: &dyn Fn(&Operation) -> bool| {
-        let mut others = updates.iter().filter(|it| !it.is_fail() && undoes(it));
-        others.any(|it| !history.surely_before(it.id, update.id))
-    };
-    acknowledged(updates).find(|update| match &update.function {
-        Function::Insert(element) => {
-            let removes = |it: &Operation| it.function == Function::Remove(element.clone());
-            !there.contains_key(element) && !undone(update, &removes)
-        }
-        Function::Remove(element) => {
-            let inserts = |it: &Operation| it.function == Function::Insert(element.clone());
-            there.contains_key(element) && !undone(update, &inserts)
-        }
-        _ => false,
-    })
 }
 
 /// An acknowledged element that is neither there nor was handed out. Each dequeue of which nobody knows may have taken one.
@@ -121,9 +97,9 @@ fn lost_of_queue<'a>(
 fn missing(history: &History, lost: &Operation, held: &Held<'_>) -> Wrong {
     let is_removal = matches!(lost.function, Function::Remove(_));
     let mut story = vec![tell(history, lost.id)];
-    story.push(holds(held.at, held.replica, held.key, held.value));
+    story.push(held.holding.line(held.at));
     let why = match (is_removal, matches!(lost.function, Function::Enqueue(_))) {
-        (true, _) => "was acknowledged, and nobody inserted it again",
+        (true, _) => "was acknowledged, and nobody inserted the element again",
         (_, true) => "was acknowledged, and no client can have dequeued it",
         _ => "was acknowledged, and nothing can have undone it",
     };
@@ -131,15 +107,19 @@ fn missing(history: &History, lost: &Operation, held: &Held<'_>) -> Wrong {
         "{} {why}: durability is violated.",
         capital(&quote_update(lost))
     ));
-    let what = match &lost.function {
-        Function::Remove(element) => format!("the removal of {}", quote(element)),
-        _ => element(lost).map_or_else(String::new, quote),
-    };
+    let element = lost.function.argument();
     let summary = format!(
-        "{} lost {what}, {}'s acknowledged update of {}",
-        shorten(held.replica),
+        "{} lost {}'s acknowledged {} of {} {} {}",
+        held.holding.replicas(),
         user(lost),
-        shorten(held.key)
+        noun(lost),
+        element.as_ref().map_or_else(String::new, quote),
+        match lost.function {
+            Function::Remove(_) => "from",
+            Function::Insert(_) => "into",
+            _ => "to",
+        },
+        held.holding.key_name()
     );
     Wrong::Lost(Witness::new(
         history,
@@ -165,7 +145,7 @@ fn counter(
         }
     };
     let initial = number(question.setting.initial.as_ref())?;
-    let sum = number(held.value)?;
+    let sum = number(held.holding.value)?;
     let (mut low, mut high) = (initial, initial);
     for update in updates.iter().filter(|it| !it.is_fail()) {
         let Function::Add(amount) = update.function else {
@@ -184,25 +164,27 @@ fn counter(
     }
     let all: Vec<OperationId> = acknowledged(updates).map(|it| it.id).collect();
     let untold = all.len().saturating_sub(TOLD_MAX);
-    let mut story = Vec::new();
-    if untold > 0 {
-        story.push(format!(
-            "{untold} acknowledged additions come before these."
-        ));
-    }
-    story.extend(all[untold..].iter().map(|&id| tell(history, id)));
-    story.push(holds(held.at, held.replica, held.key, held.value));
-    let explained = match low == high {
-        true => format!("add up to {low}"),
-        false => format!("explain sums from {low} to {high}"),
+    let mut story: Vec<String> = all[untold..].iter().map(|&id| tell(history, id)).collect();
+    story.extend(omitted(untold, "earlier addition"));
+    story.push(held.holding.line(held.at));
+    let unknown = updates.iter().filter(|it| !it.is_ok() && !it.is_fail());
+    let unknown = match unknown.count() {
+        0 => String::new(),
+        count => format!(" and {count} of unknown outcome"),
+    };
+    let expected = if low == high {
+        low.to_string()
+    } else {
+        format!("between {low} and {high}")
     };
     story.push(format!(
-        "The acknowledged additions and those of unknown outcome {explained}, but the value is {sum}: durability is violated."
+        "After {}{unknown}, the value should be {expected}, but it is {sum}: durability is violated.",
+        counted(all.len(), "acknowledged addition")
     ));
     let summary = format!(
-        "{} holds {} = {sum}, and additions {explained}",
-        shorten(held.replica),
-        shorten(held.key)
+        "{} {} = {sum}, but it should be {expected}",
+        held.holding.replicas_hold(),
+        held.holding.key_name()
     );
     let witness = Witness::new(history, all[untold..].to_vec(), held.at, summary, story);
     Ok(Some(match sum < low {

@@ -10,19 +10,20 @@
 //! |---|---|---|
 //! | a whole value | it is absent, and no delete can come after an acknowledged update; or its write (those of all siblings) surely comes before one | nobody wrote it, or its write failed |
 //! | a list | an acknowledged append is not in it | an element that nobody appended |
-//! | a set | an acknowledged insertion is not in it, and no removal can come after; an acknowledged removal is undone | an element that nobody inserted |
+//! | a set | an acknowledged insertion is not in it, and no removal can come after; an acknowledged removal is undone; see [`sets`] for those that merge | an element that nobody inserted |
 //! | a queue | more acknowledged elements are neither there nor handed out than dequeues have an unknown outcome | an element that nobody enqueued |
 //! | a counter | the sum is out of what was acknowledged and what may have happened, on either side | the same |
 //!
 //! **The level.** An acknowledgement is worth what it promises. By default an update must be on `all` live replicas once
 //! replication has come to rest; on the [terms](super::Level) `majority` or `any` it is lost only where more of them lack
-//! it. A phantom is one wherever it is.
+//! it. A phantom is one wherever it is. A lost update or a phantom counts once, however many replicas it affects.
 //!
 //! Not judged while replication goes on. O(operations + replicas × keys × log). The contents show one state only: an
 //! update that was lost and then overwritten leaves no mark in them. That it was absent for a while and came back is no
 //! loss; [`durability-throughout`](throughout) forbids it.
 
 mod elements;
+mod sets;
 pub(super) mod throughout;
 mod whole;
 
@@ -31,17 +32,16 @@ use seedbed_sim::Instant;
 use crate::history::{History, Operation, OperationId, Value};
 
 use super::conflicts::objects::{Kind, kinds};
-use super::story::{
-    capital, holds, left_behind, quote, quote_option, quote_update, shorten, tell, user,
-};
+use super::holding::Holding;
+use super::story::{capital, noun, quote, quote_update, shorten, tell, user};
 use super::{FinalState, Level, Question, Ruling, Unsupported, Witness};
 
-/// What one replica holds for one key.
+/// One final value of a key.
 #[derive(Clone, Copy)]
 struct Held<'a> {
-    replica: &'a str,
-    key: &'a str,
-    value: Option<&'a Value>,
+    holding: Holding<'a>,
+    /// All final values of the key, including this one.
+    all: &'a [Holding<'a>],
     at: Instant,
 }
 
@@ -80,33 +80,42 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
         let judge = |held: &Held<'_>| match kind(key) {
             Kind::Untouched | Kind::Whole => {
                 let setting = question.setting;
-                let is_initial = held.value.is_some()
-                    && setting.may_be_initial(history, history.find_key(key), held.value);
+                let value = held.holding.value;
+                let is_initial = value.is_some()
+                    && setting.may_be_initial(history, history.find_key(key), value);
                 // What was there at first is older than any update.
                 Ok(whole::judge(history, *facts, held, is_initial))
             }
             Kind::Mixed => Err(format!("{} mixes objects of several kinds", shorten(key))),
             kind => elements::judge(question, kind, updates, held),
         };
-        let mut lost = Vec::new();
-        let count = state.replicas_of(key).count();
-        let allowed = count - level.needed(count).min(count);
-        for replica in state.replicas_of(key) {
+        let all = if is_alike {
+            Holding::agreed(state, key).into_iter().collect()
+        } else {
+            Holding::all(state, key)
+        };
+        let (mut lost, mut lacking) = (Vec::<Witness>::new(), 0);
+        for &holding in &all {
             let held = Held {
-                replica: &replica.name,
-                key,
-                value: replica.get(key),
+                holding,
+                all: &all,
                 at: question.at,
             };
             match judge(&held) {
-                Ok(None) if is_alike => break,
                 Ok(None) => {}
                 Ok(Some(Wrong::Phantom(witness))) => witnesses.push(witness),
-                Ok(Some(Wrong::Lost(witness))) => lost.push(promised(witness, level)),
+                Ok(Some(Wrong::Lost(witness))) => {
+                    lacking += holding.count();
+                    let update = witness.operations.last();
+                    if lost.iter().all(|it| it.operations.last() != update) {
+                        lost.push(promised(witness, level));
+                    }
+                }
                 Err(reason) => unjudged = Some(reason),
             }
         }
-        if lost.len() > allowed {
+        let count = state.replicas_of(key).count();
+        if lacking > count - level.needed(count).min(count) {
             witnesses.extend(lost);
         }
     }
@@ -138,18 +147,24 @@ fn lost_update(
     let update = history.operation(lost);
     let operations: Vec<OperationId> = older.into_iter().chain([lost]).collect();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-    story.push(holds(held.at, held.replica, held.key, held.value));
+    let holding = held.holding;
+    story.push(holding.line(held.at));
     story.push(format!(
-        "{} was acknowledged, and nothing newer took its place: durability is violated.",
+        "{} was acknowledged, and no later update replaced it: durability is violated.",
         capital(&quote_update(update)),
     ));
+    let written = update
+        .written()
+        .map_or_else(String::new, |it| format!(" = {}", quote(it)));
+    let instead = holding.value.map_or_else(String::new, |it| {
+        format!(", and {} {}", holding.verb(), quote(it))
+    });
     let summary = format!(
-        "{} lost {}'s acknowledged update of {}: it holds {}, not {}",
-        shorten(held.replica),
+        "{} lost {}'s acknowledged {} of {}{written}{instead}",
+        holding.replicas(),
         user(update),
-        shorten(held.key),
-        quote_option(held.value),
-        left_behind(update),
+        noun(update),
+        holding.key_name(),
     );
     Wrong::Lost(Witness::new(history, operations, held.at, summary, story))
 }
@@ -162,20 +177,29 @@ fn phantom(
 ) -> Wrong {
     let operations: Vec<OperationId> = failed.into_iter().collect();
     let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
-    story.push(holds(held.at, held.replica, held.key, held.value));
-    let value = quote(value);
-    let whence = match failed {
-        Some(_) => "whose write was refused",
-        None => "which nobody wrote",
+    let holding = held.holding;
+    story.push(holding.line(held.at));
+    let (quoted, key) = (quote(value), holding.key_name());
+    let (whence, reason) = match failed.map(|id| history.operation(id)) {
+        Some(update) => (
+            format!("whose {} was refused", noun(update)),
+            format!(
+                "{} was refused, but it took effect",
+                capital(&quote_update(update))
+            ),
+        ),
+        None => (
+            "which nobody wrote".to_owned(),
+            format!("Nobody wrote {quoted}"),
+        ),
     };
-    story.push(format!(
-        "{value} is a phantom, {whence}: durability is violated."
-    ));
-    let summary = format!(
-        "{} holds {} = {value}, {whence}",
-        shorten(held.replica),
-        shorten(held.key)
-    );
+    story.push(format!("{reason}: durability is violated."));
+    let what = if holding.value == Some(value) {
+        format!("{key} = {quoted}")
+    } else {
+        format!("{quoted} in {key}")
+    };
+    let summary = format!("{} {what}, {whence}", holding.replicas_hold());
     Wrong::Phantom(Witness::new(history, operations, held.at, summary, story))
 }
 

@@ -88,7 +88,7 @@ fn phantoms(question: &Question<'_>) -> Vec<Witness> {
         operations.sort_unstable();
         let mut story: Vec<String> = operations.iter().map(|&id| tell(history, id)).collect();
         story.push(format!(
-            "{value} is a phantom, whose write was refused: durability-throughout is violated."
+            "The write of {value} was refused, but it took effect: durability-throughout is violated."
         ));
         let summary = format!("{} read {value}, whose write was refused", user(read));
         let at = read.completed.as_ref().expect("the read has ended").at;
@@ -115,11 +115,11 @@ fn absent(question: &Question<'_>, missed: &Operation, read: &Operation) -> Witn
         _ => "seen by others before".to_owned(),
     };
     story.push(format!(
-        "{} was {since} the read began, which does not show it or anything newer: durability-throughout is violated.",
+        "{} was {since} the read began, but the read shows neither it nor anything newer: durability-throughout is violated.",
         capital(&quote_update(missed))
     ));
     let summary = format!(
-        "{} read {} and got {}, without {}",
+        "{} read {} and got {}, missing {}",
         user(read),
         object(read),
         quote_option(read.returned()),

@@ -57,12 +57,12 @@ pub(super) fn judge(
     held: &Held<'_>,
     is_initial: bool,
 ) -> Option<Wrong> {
-    let Some(value) = held.value else {
+    let Some(value) = held.holding.value else {
         let floor = facts.floor?;
         let lost = facts.deleted < Some(history.invoked(floor));
         return lost.then(|| lost_update(history, floor, None, held));
     };
-    let key = history.find_key(held.key);
+    let key = history.find_key(held.holding.key);
     let writes = key.map_or_else(Vec::new, |key| shown(history, key, Some(value)));
     if writes.is_empty() && is_initial {
         return facts

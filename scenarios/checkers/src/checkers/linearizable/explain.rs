@@ -1,7 +1,7 @@
 //! Where it became impossible, and what would have been possible there.
 
 use crate::checkers::Witness;
-use crate::checkers::story::{Clock, StoryFormat, quote_update_in, shorten, tell_in, user, values};
+use crate::checkers::story::{Clock, StoryFormat, noun, object, tell_in, user, values};
 use crate::history::{Function, History, Operation, OperationId, Place, Value};
 
 use super::fifo;
@@ -28,13 +28,16 @@ pub(in crate::checkers) struct Impossible {
     pub(in crate::checkers) is_all: bool,
 }
 
-/// Explains why what is kept has no order. The sub-history must be violated.
+/// Explains why what is kept has no order. The sub-history must be violated by what ends up to `looks.until`.
 pub(in crate::checkers) fn explain(
     judge: &mut Judge<'_>,
     kept: &Kept,
     by: Precedence,
+    looks: Looks,
 ) -> Impossible {
-    let culprit = find_culprit(judge, kept, by, Looks::ALL);
+    let culprit = find_culprit(judge, kept, by, looks);
+    // Nothing is decided after this, so the rest of the budget is not needed.
+    judge.budget.states = judge.budget.states.min(looks.states_max);
     explain_culprit(judge, kept, by, culprit)
 }
 
@@ -55,15 +58,16 @@ pub(super) fn explain_culprit(
 
 /// How a culprit is looked for.
 #[derive(Clone, Copy, Debug)]
-pub(super) struct Looks {
+pub(in crate::checkers) struct Looks {
     /// Up to here there is known to be no order.
-    pub(super) until: Place,
+    pub(in crate::checkers) until: Place,
     /// What one look may cost.
-    pub(super) states_max: u64,
+    pub(in crate::checkers) states_max: u64,
 }
 
+#[cfg(test)]
 impl Looks {
-    const ALL: Self = Self {
+    pub(super) const ALL: Self = Self {
         until: Place(u32::MAX),
         states_max: u64::MAX,
     };
@@ -246,23 +250,16 @@ fn why(
         }
         Precedence::Session => "that keeps the order of every session",
     };
-    let all = match by {
-        Precedence::RealTime => "Up to here",
-        Precedence::Session => "With what ended before",
-    };
     format!(
-        "{all} there was an order of all operations {order}; with this one there is none: {}.",
+        "The earlier operations have an order {order}, but with the last one there is none: {}.",
         summary(culprit, impossible, by, format)
     )
 }
 
-/// `user a reads x and gets "1"`.
+/// `ann reads x and gets "1"`.
 fn did(operation: &Operation, format: &StoryFormat<'_>) -> String {
     let who = user(operation);
-    let key = match &*operation.key {
-        "" => "the object".to_owned(),
-        key => shorten(key),
-    };
+    let key = object(operation);
     let got = format.quote_or_nothing(operation.returned());
     match &operation.function {
         Function::Read => format!("{who} reads {key} and gets {got}"),
@@ -271,20 +268,16 @@ fn did(operation: &Operation, format: &StoryFormat<'_>) -> String {
             "{who} asks whether {key} contains {} and gets {got}",
             format.quote_or_nothing(Some(element))
         ),
-        Function::CompareAndSet { expected, .. } if operation.is_fail() => format!(
-            "{who} does not find {} in {key} with {}",
-            format.quote_or_nothing(expected.as_ref()),
-            quote_update_in(operation, format)
-        ),
         Function::CompareAndSet { expected, .. } => format!(
-            "{who} finds {} in {key} with {}",
+            "{who}'s compare-and-set {} {} in {key}",
+            if operation.is_fail() {
+                "does not find"
+            } else {
+                "finds"
+            },
             format.quote_or_nothing(expected.as_ref()),
-            quote_update_in(operation, format)
         ),
-        _ => format!(
-            "{who} was acknowledged {}",
-            quote_update_in(operation, format)
-        ),
+        _ => format!("{who}'s {} on {key} succeeds", noun(operation)),
     }
 }
 

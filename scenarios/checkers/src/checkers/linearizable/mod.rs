@@ -73,7 +73,7 @@ mod search;
 mod tests;
 mod zones;
 
-pub(super) use explain::{explain, witness};
+pub(super) use explain::{Looks, explain, witness};
 pub(super) use item::{Duty, Item, without_the_useless};
 pub(super) use judge::{Decision, Judge, Kept, Precedence};
 

@@ -26,9 +26,12 @@
 //!    through all operations that learns from its mistakes mostly finds an order in a few attempts, each of them linear.
 //! 3. **What must come first.** What follows from these pairs [must hold in every order](forced): a cycle proves that there
 //!    is none. This finds what is causally impossible, and more: it subsumes the patterns of causal consistency with
-//!    convergence. If there is no cycle, an order that keeps to all that is known is tried for once more.
+//!    convergence. If there is no cycle, an order that keeps to all that is known is tried for once more. Where deletes or
+//!    repeated values make some reads ambiguous, [fewer rules](registers) apply, and no order is tried.
 //! 4. **The search** of linearizability, with a list for each session instead of one for all, and with what must come
 //!    first. It does not enter a place twice, and a key does not leave a value that is still asked for.
+//!
+//! A long history is first checked in growing prefixes, so an early violation costs about as much as the operations before it.
 //!
 //! The steps share the budget, past which the verdict is *undecided*. Where that happens: in histories of many sessions
 //! that write and read the same few keys, whose values do not tell which write was read (repeated values, deletes,
@@ -49,7 +52,8 @@ mod tests;
 use crate::history::Place;
 
 use super::linearizable::{
-    Decision, Item, Judge, Kept, Precedence, explain, undecided, without_the_useless, witness,
+    Decision, Item, Judge, Kept, Looks, Precedence, explain, undecided, without_the_useless,
+    witness,
 };
 use super::{Question, Ruling, Unsupported};
 
@@ -67,15 +71,49 @@ pub const NAME: &str = "sequential";
 pub fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let mut judge = Judge::new(question.history, question.setting)?;
     let kept = judge.everything();
-    match judge.judge(&kept, Precedence::Session) {
+    let (decision, until) = match violated_prefix(&mut judge, &kept) {
+        Some(until) => (Decision::Violated, until),
+        None => (judge.judge(&kept, Precedence::Session), Place(u32::MAX)),
+    };
+    match decision {
         Decision::Holds => Ok(Ruling::from_witnesses(Vec::new(), judge.states)),
         Decision::Undecided(reason) => Ok(undecided(reason, judge.states)),
         Decision::Violated => {
-            let impossible = explain(&mut judge, &kept, Precedence::Session);
+            // The search for the culprit should cost about as much as the verdict did.
+            let events = until.min(question.history.end()).0;
+            let looks = Looks {
+                until,
+                states_max: LOOK_STATES_MIN + 2 * judge.states + share(events),
+            };
+            let impossible = explain(&mut judge, &kept, Precedence::Session, looks);
             let proof = witness(question.history, &impossible, &kept, Precedence::Session);
             Ok(Ruling::from_witnesses(vec![proof], judge.states))
         }
     }
+}
+
+/// The shortest prefix that is checked by itself, in events, and the factor by which prefixes grow.
+const FIRST_PREFIX: u32 = 256;
+const PREFIX_GROWTH: u32 = 4;
+
+/// Each step of the search for the culprit may visit at least this many states.
+const LOOK_STATES_MIN: u64 = 5_000;
+
+/// The states that are enough for a prefix of this many events, if it is easy.
+fn share(events: u32) -> u64 {
+    8 * u64::from(events)
+}
+
+/// The end of a prefix that has no order, if one is found cheaply. All prefixes together are shorter than a third of the history.
+fn violated_prefix(judge: &mut Judge<'_>, kept: &Kept) -> Option<Place> {
+    let mut events = FIRST_PREFIX;
+    while events <= judge.history.end().0 / PREFIX_GROWTH {
+        match judge.judge_within(kept, Precedence::Session, Place(events), share(events)) {
+            Decision::Violated => return Some(Place(events)),
+            Decision::Holds | Decision::Undecided(_) => events *= PREFIX_GROWTH,
+        }
+    }
+    None
 }
 
 /// Whether there is an order of what is kept that explains what was returned by `until`: the steps of the [module](self).
@@ -88,10 +126,10 @@ pub(super) fn decide(judge: &mut Judge<'_>, kept: &Kept, until: Place) -> Decisi
     let registers = match Registers::of(&items, judge.machine()) {
         Ok(registers) => registers,
         Err(Unfit::Impossible) => return Decision::Violated,
-        Err(Unfit::Ambiguous) => return judge.search(&items, &[]),
+        Err(Unfit::OtherCalls) => return judge.search(&items, &[]),
     };
     // To learn what is forced costs more than a few walks, and mostly they are enough.
-    if finds_order(judge, &items, &registers, &registers.pairs, FEW_WALKS) {
+    if registers.is_exact && finds_order(judge, &items, &registers, &registers.pairs, FEW_WALKS) {
         return Decision::Holds;
     }
     let forced = match forced::find(items.len(), &registers) {
@@ -100,7 +138,7 @@ pub(super) fn decide(judge: &mut Judge<'_>, kept: &Kept, until: Place) -> Decisi
         None => registers.session_pairs().to_vec(),
     };
     let pairs = [&forced[..], &registers.pairs].concat();
-    if finds_order(judge, &items, &registers, &pairs, MANY_WALKS) {
+    if registers.is_exact && finds_order(judge, &items, &registers, &pairs, MANY_WALKS) {
         return Decision::Holds;
     }
     judge.search(&items, &forced)

@@ -2,6 +2,10 @@
 //!
 //! That is what both the [rules](super::forced) for what must come first and the search for an [order by trial](super::greedy)
 //! go by.
+//!
+//! A value that a key can get in several ways (by deletes, by repeated writes, or from the start) is *ambiguous*. A read or write of
+//! such a value is treated as a write that nobody read. That keeps one true constraint: it can't come between another write and
+//! a read of that write.
 
 use crate::checkers::linearizable::{Duty, Item};
 use crate::checkers::models::{Machine, StateId};
@@ -13,6 +17,9 @@ pub(super) struct Registers {
     /// Pairs of items of which the first comes first: in the order of a session, and then from a write to its reads.
     pub(super) pairs: Vec<(u32, u32)>,
     session_pairs: usize,
+    /// Whether every read names its write. If not, what follows from these registers holds in every order, but an order of them
+    /// need not be legal.
+    pub(super) is_exact: bool,
 }
 
 impl Cluster {
@@ -43,8 +50,8 @@ pub(super) struct Cluster {
 /// Why items are no such registers.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unfit {
-    /// Values are not written once, or there are calls other than reads and writes.
-    Ambiguous,
+    /// There are calls other than reads and writes.
+    OtherCalls,
     /// A read returned what nobody wrote, so that there is no order at all.
     Impossible,
 }
@@ -57,7 +64,7 @@ impl Registers {
 
     /// Items that need not have happened have no part in it, unless somebody read what they wrote.
     pub(super) fn of(items: &[Item], machine: &dyn Machine) -> Result<Self, Unfit> {
-        let all = registers(items, machine)?;
+        let (all, is_exact) = registers(items, machine)?;
         let mut pairs = Vec::new();
         add_sessions(items, &mut pairs);
         let session_pairs = pairs.len();
@@ -67,11 +74,13 @@ impl Registers {
             all,
             pairs,
             session_pairs,
+            is_exact,
         })
     }
 }
 
-fn registers(items: &[Item], machine: &dyn Machine) -> Result<Vec<Register>, Unfit> {
+/// The registers, and whether no value is ambiguous.
+fn registers(items: &[Item], machine: &dyn Machine) -> Result<(Vec<Register>, bool), Unfit> {
     let objects = items.iter().map(|i| i.object + 1).max().unwrap_or(0);
     let mut registers: Vec<Register> = (0..objects).map(|_| Register::default()).collect();
     let mut writes: Vec<((u32, StateId), u32)> = Vec::new();
@@ -79,15 +88,16 @@ fn registers(items: &[Item], machine: &dyn Machine) -> Result<Vec<Register>, Unf
         match (machine.demands(item.call), machine.leaves(item.call)) {
             (None, Some(state)) => writes.push(((item.object, state), n)),
             (Some(_), None) if item.duty == Duty::Must => {}
-            _ => return Err(Unfit::Ambiguous),
+            _ => return Err(Unfit::OtherCalls),
         }
     }
     writes.sort_unstable();
-    let is_repeated = writes.windows(2).any(|pair| pair[0].0 == pair[1].0);
-    let is_initial = |&((_, state), _): &((u32, StateId), u32)| state == machine.initial();
-    if is_repeated || writes.iter().any(is_initial) {
-        return Err(Unfit::Ambiguous);
-    }
+    let ambiguous: Vec<(u32, StateId)> = writes
+        .chunk_by(|one, other| one.0 == other.0)
+        .filter(|same| same.len() > 1 || same[0].0.1 == machine.initial())
+        .map(|same| same[0].0)
+        .collect();
+    let is_ambiguous = |cell: &(u32, StateId)| ambiguous.binary_search(cell).is_ok();
     let is_any = machine.is_any(machine.initial());
     let mut found_at_first: Vec<Option<StateId>> = match is_any {
         true => vec![None; registers.len()],
@@ -99,7 +109,13 @@ fn registers(items: &[Item], machine: &dyn Machine) -> Result<Vec<Register>, Unf
             continue;
         };
         let wanted = (item.object, state);
-        if let Ok(at) = writes.binary_search_by_key(&wanted, |&(cell, _)| cell) {
+        if is_ambiguous(&wanted) {
+            registers[item.object as usize].clusters.push(Cluster {
+                write: n,
+                is_certain: true,
+                reads: Vec::new(),
+            });
+        } else if let Ok(at) = writes.binary_search_by_key(&wanted, |&(cell, _)| cell) {
             readers[at].push(n);
         } else if *found_at_first[item.object as usize].get_or_insert(state) == state {
             registers[item.object as usize].initial_reads.push(n);
@@ -120,7 +136,7 @@ fn registers(items: &[Item], machine: &dyn Machine) -> Result<Vec<Register>, Unf
             });
         }
     }
-    Ok(registers)
+    Ok((registers, ambiguous.is_empty()))
 }
 
 /// Each item comes after those of its session that had ended when it began. Those before which another one of them had

@@ -92,7 +92,7 @@ fn after_the_time_to_recover_nothing_fails_any_more() {
     let witness = fell.witness().expect("it falls");
     assert_eq!(
         witness.summary,
-        "user u0 asked for x and was not served, 3 ms after the last fault was lifted"
+        "u0 asked for x and was not served, 3 ms after the last fault was lifted"
     );
     // A fault that still holds, or that holds again, excuses it.
     assert_eq!(
@@ -141,7 +141,7 @@ fn who_has_queued_since_the_fault_and_fails_long_after_it_is_not_excused() {
     let fell = judged(&s, within(9_000), &crash);
     assert_eq!(
         fell.witness().expect("it falls").summary,
-        "user u0 asked for x and was not served, 9 s after the last fault was lifted"
+        "u0 asked for x and was not served, 9 s after the last fault was lifted"
     );
 }
 

@@ -48,7 +48,7 @@ fn a_read_further_behind_than_allowed_is_the_culprit() {
     let witness = fell.witness().expect("it falls");
     assert_eq!(
         witness.summary,
-        "user u1 read x and got \"a\", not \"b\": 2 versions and 3 ms behind"
+        "u1 read x and got \"a\", missing the write of \"b\": 2 versions and 3 ms behind"
     );
     let named: Vec<u32> = witness.operations.iter().map(|id| id.0).collect();
     assert_eq!(named, [0, 1, 3]);

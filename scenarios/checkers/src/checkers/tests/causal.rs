@@ -11,13 +11,24 @@ use crate::checkers::{Check, Finding, Setting};
 use crate::history::sketch::{Sketch, write};
 use crate::history::{Function, History, Operation};
 
-/// The pattern that a judge names, or nothing where the guarantee holds.
+/// The patterns of Bouajjani et al., and the words by which a summary describes each.
+const PATTERNS: [(&str, &str); 7] = [
+    ("CyclicCO", "causality forms a cycle"),
+    ("ThinAirRead", "matches no successful write"),
+    ("WriteCOInitRead", "but returned the initial value"),
+    ("WriteCORead", "which overwrote the value that it returned"),
+    ("CyclicCF", "no single order of the writes fits all reads"),
+    ("CyclicHB", "fits the reads of one session"),
+    ("WriteHBInitRead", "the session's reads put"),
+];
+
+/// The pattern that a judge describes, or nothing where the guarantee holds.
 fn pattern(check: Check, history: &History) -> Option<String> {
     match finding(check, history) {
         Finding::Holds => None,
         Finding::Violated { first, .. } => {
-            let (pattern, _) = first.summary.split_once(':').expect("a pattern is named");
-            Some(pattern.to_owned())
+            let found = PATTERNS.iter().find(|it| first.summary.contains(it.1));
+            Some(found.expect("a pattern is described").0.to_owned())
         }
         Finding::Undecided(reason) => panic!("undecided: {reason}"),
     }
@@ -111,7 +122,7 @@ fn whatever_was_written_twice_is_tried_both_ways() {
         panic!("neither write explains the last read");
     };
     let last = first.story.last().expect("a story");
-    assert!(last.starts_with("Whichever updates"), "{last}");
+    assert!(last.contains("no choice is legal"), "{last}");
 }
 
 #[test]

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use super::{ask, at_any_time, holding, list, on, why};
 use crate::checkers::{FinalState, Level, Order, Setting, Terms, Verdict};
 use crate::history::sketch::{Sketch, write};
-use crate::history::{Completion, Function, OperationId, Value};
+use crate::history::{Completion, Function, OperationId, SetMerge, Value};
 use crate::measures::staleness;
 
 fn judged(s: &Sketch, held: &[Option<Value>]) -> Verdict {
@@ -147,6 +147,78 @@ fn a_set_holds_what_was_inserted_last_and_not_what_was_removed_last() {
     assert_eq!(judged(&s, &there).holds(), Some(true));
 }
 
+/// A history of a set that merges. Each step is a session, the replica that answers, and what it does to the element `a`.
+fn merging(rule: SetMerge, steps: &[(u32, &str, &str)]) -> Sketch {
+    let mut s = Sketch::new();
+    s.history = s.history.with_set_merge(Some(rule));
+    for &(session, replica, step) in steps {
+        let (function, result) = match step {
+            "insert" => (Function::Insert("a".into()), None),
+            "remove" => (Function::Remove("a".into()), None),
+            _ => (Function::Read, Some(list(&["a"]))),
+        };
+        let id = s.begin(session, function);
+        s.complete_at(Some(replica), id, Completion::Ok(result));
+    }
+    s
+}
+
+#[test]
+fn a_merge_may_override_an_update_only_with_one_that_it_may_not_have_seen() {
+    use SetMerge::{AddWins, RemoveWins};
+    let (insert, remove) = ((0, "r1", "insert"), (1, "r2", "remove"));
+    let seen = (2, "r2", "read");
+    let cases: [(SetMerge, &[_], bool, bool); 12] = [
+        (AddWins, &[insert, remove], true, true),
+        (AddWins, &[insert, remove], false, true),
+        (AddWins, &[insert, seen, insert, remove], true, true),
+        (AddWins, &[insert, (2, "r3", "read"), remove], true, true),
+        (RemoveWins, &[remove, insert], false, true),
+        // The removal had seen the insertion.
+        (AddWins, &[insert, (1, "r1", "remove")], true, false),
+        (AddWins, &[insert, (0, "r2", "remove")], true, false),
+        (AddWins, &[insert, seen, remove], true, false),
+        (RemoveWins, &[remove, (0, "r2", "insert")], false, false),
+        // The rule favours the update that is missing.
+        (AddWins, &[insert], false, false),
+        (AddWins, &[remove, insert], false, false),
+        (RemoveWins, &[insert, remove], true, false),
+    ];
+    let set = |is_there| Some(list(if is_there { &["a"] } else { &[] }));
+    for (rule, steps, is_there, holds) in cases {
+        let verdict = judged(&merging(rule, steps), &[set(is_there), set(is_there)]);
+        assert_eq!(
+            verdict.holds(),
+            Some(holds),
+            "{rule:?} {steps:?} {is_there}"
+        );
+    }
+    // A merge has one result.
+    let diverged = judged(
+        &merging(AddWins, &[insert, remove]),
+        &[set(true), set(false)],
+    );
+    assert_eq!(diverged.holds(), Some(false));
+}
+
+#[test]
+fn a_story_counts_the_additions_that_it_omits() {
+    let mut s = Sketch::new();
+    for _ in 0..9 {
+        s.does(0, Function::Add(1));
+    }
+    let state = holding(&[Some(Value::Int(13)), Some(Value::Int(13))]);
+    for check in ["durability", "no-duplicated-effect"] {
+        let verdict = ask(check, &s.history, Some(&state), &Setting::default());
+        let story = verdict.witness().expect("too many").story.join("\n");
+        assert_eq!(story.matches("adds 1").count(), 6, "{story}");
+        assert!(
+            story.contains("(3 earlier additions are not shown.)"),
+            "{story}"
+        );
+    }
+}
+
 #[test]
 fn an_enqueued_element_is_there_or_was_handed_out_or_may_have_been() {
     let mut s = Sketch::new();
@@ -208,7 +280,7 @@ fn what_is_absent_for_a_while_and_comes_back_is_durable_but_not_throughout() {
     assert_eq!(culprit(&fell), read);
     assert_eq!(
         fell.witness().expect("it falls").summary,
-        "user u1 read x and got nothing, without the write of \"a\""
+        "u1 read x and got nothing, missing the write of \"a\""
     );
 }
 

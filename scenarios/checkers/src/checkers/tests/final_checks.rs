@@ -105,7 +105,7 @@ fn what_was_refused_or_written_by_nobody_is_a_phantom() {
 }
 
 #[test]
-fn every_replica_counts() {
+fn a_write_that_several_replicas_lack_is_lost_once() {
     let mut s = Sketch::new();
     s.does(0, write("a"));
     let state = state(&[("l1", &[("x", "a")]), ("f1", &[]), ("f2", &[])]);
@@ -114,13 +114,64 @@ fn every_replica_counts() {
     assert_eq!(lost.holds(), Some(false));
     assert!(matches!(
         lost.judgement,
-        crate::checkers::Judgement::Violated { count: 2, .. }
+        crate::checkers::Judgement::Violated { count: 1, .. }
     ));
     insta::assert_snapshot!(format!(
         "{}\n\n{}",
         lost.witness().expect("lost").story.join("\n"),
         diverged.witness().expect("diverged").story.join("\n")
     ));
+}
+
+#[test]
+fn violations_are_counted_by_update_and_not_by_replica() {
+    let mut s = Sketch::new();
+    s.does(0, write("a"));
+    s.does(0, Function::Delete);
+    let other = s.begin_at("y", 1, write("b"));
+    s.ok(other);
+    let held: &[(&str, &str)] = &[("x", "a")];
+    let state = state(&[("r1", held), ("r2", held), ("r3", held)]);
+    for (check, expected, summary) in [
+        (
+            "durability",
+            2,
+            "all 3 replicas lost u0's acknowledged delete of x, and hold \"a\"",
+        ),
+        (
+            "no-resurrected-delete",
+            1,
+            "all 3 replicas hold x = \"a\" again after u0 deleted it",
+        ),
+    ] {
+        let verdict = super::ask(check, &s.history, Some(&state), &Setting::default());
+        let crate::checkers::Judgement::Violated { first, count } = verdict.judgement else {
+            panic!("{verdict:?}");
+        };
+        assert_eq!((count, &*first.summary), (expected, summary));
+    }
+}
+
+#[test]
+fn checkers_of_whole_values_say_which_kind_of_object_they_skip() {
+    for (update, reason) in [
+        (Function::Add(1), "x is a counter"),
+        (Function::Insert("a".into()), "x is a set"),
+        (
+            write("a"),
+            "a read of x returned \"b\", which matches no single write",
+        ),
+    ] {
+        let mut s = Sketch::new();
+        // A forgotten update must not decide the kind.
+        s.reads(1, None);
+        s.begin(0, Function::Enqueue("a".into()));
+        s.history.cut(2);
+        s.does(0, update);
+        s.reads(1, Some("b"));
+        let (verdict, _) = super::judge("monotonic-reads-in-real-time", &s.history);
+        assert!(super::why(&verdict).starts_with(reason), "{verdict:?}");
+    }
 }
 
 #[test]

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use crate::checkers::Witness;
 use crate::checkers::acts::{ActId, Acts, Graph, Source, Why};
 use crate::checkers::causal::order::{tell_cycle, tell_pattern, thin_air_read};
-use crate::checkers::story::{object, quote, quote_option, quote_update, user};
+use crate::checkers::story::{object, quote, quote_option, quote_update, their_own, user};
 use crate::history::History;
 
 use super::{shown, source};
@@ -199,7 +199,7 @@ impl<'a> Forced<'a> {
     pub(super) fn missed(&mut self, update: ActId, by: ActId, read: ActId) {
         let (history, acts) = (self.history, self.acts);
         let operation = |act: ActId| history.operation(acts.all[act].operation);
-        let (reader, writer, knower) = (operation(read), operation(update), operation(by));
+        let (reader, writer) = (operation(read), operation(update));
         let what = match writer.written() {
             _ if matches!(source(&acts.all[read]), Some(Source::List(_))) => quote_update(writer),
             Some(value) => quote(value),
@@ -207,15 +207,12 @@ impl<'a> Forced<'a> {
         };
         let (summary, reason) = if by != update {
             (
-                format!("after {what} was seen"),
-                format!(
-                    "{} had already seen {what}, so it had to stay visible",
-                    user(knower)
-                ),
+                format!(" after seeing {what}"),
+                format!("the session had already seen {what}, so it had to stay visible"),
             )
         } else if writer.session == reader.session {
             (
-                format!("without {what}, which was their own"),
+                format!(", despite {}", their_own(writer)),
                 format!(
                     "{} came from the same session and ended before the read began, so it had to be visible",
                     quote_update(writer)
@@ -223,7 +220,7 @@ impl<'a> Forced<'a> {
             )
         } else {
             (
-                format!("without {what}, which had to be visible"),
+                format!(", missing {}", quote_update(writer)),
                 format!("{} had to be visible by then", quote_update(writer)),
             )
         };
@@ -233,9 +230,9 @@ impl<'a> Forced<'a> {
             object(reader),
             quote_option(reader.returned())
         );
-        let why = format!("{reason}; yet the read shows neither that nor anything newer");
+        let why = format!("{reason}, but the read shows neither it nor anything newer");
         let pattern = tell_pattern(history, acts, &[update, by, read], &why, self.guarantee);
-        let summary = format!("{got}, {summary}");
+        let summary = format!("{got}{summary}");
         self.found.push(Witness::new(
             history,
             pattern.operations,

@@ -53,7 +53,7 @@ fn judge(history: &History, acts: &Acts, bytes: u64) -> Judged {
         look_at(acts, id, clocks.of(id), &mut forced);
     }
     if let Err(cycle) = causes.order() {
-        let circle = "a causal cycle";
+        let circle = "causality forms a cycle";
         let witness = tell_cycle(history, acts, &cycle, circle, GUARANTEE);
         return (Ok(vec![witness]), states);
     }

@@ -7,8 +7,8 @@
 //!   line 3   process 0 writes x = 1; acknowledged at line 4          a witness: operations of the history ...
 //!   line 7   process 1 writes x = 2; acknowledged at line 9
 //!   line 12  process 3 reads x and gets 1 at line 13                 ... the culprit last ...
-//!   1 had been replaced by 2 before the read began; the read could   ... and why no order explains them
-//!   have returned 2.
+//!   2 had replaced 1 before the read began; the read should have     ... and why no order explains them
+//!   returned 2.
 //! ```
 //!
 //! # What a witness proves
@@ -18,7 +18,8 @@
 //! however the operations that it omits are put back.** An omitted update may have taken effect at any time from its
 //! invocation on, or never, and in a session of its own; what it returned counts for nothing; an omitted read is simply not
 //! there ([`project`]). Whatever really became of the omitted operations is one of these possibilities, so that the
-//! whole history is violated too. (Operations that failed never happened, and are in no witness.)
+//! whole history is violated too. (Operations that failed never happened, and are in no core. A witness adds a failed
+//! update if the culprit saw its value.)
 //!
 //! Put so, violation is *monotone*: of what explains many operations, a part explains fewer of them. Three things follow.
 //!
@@ -39,7 +40,7 @@
 //! # What would have been legal
 //!
 //! Where the culprit returned something, other answers are tried in its place, with everything that ended before it
-//! ([`legal`]): those with which the guarantee holds are what it could have returned.
+//! ([`legal`]): those with which the guarantee holds are what it should have returned.
 //!
 //! # What this does not do
 //!
@@ -61,8 +62,13 @@ use crate::history::{OperationId, Value};
 
 use super::fingerprint::Fingerprints;
 use super::story::{Clock, StoryFormat, tell, tell_by, tell_in, values};
-use super::{Check, Question, Witness};
+use super::unwritten::failed_source;
+use super::{Check, InitialState, Question, Witness, linearizable, sequential};
+use reason::Explanation;
 use search::Bench;
+
+/// The guarantees whose checkers search for an order. They know only that there is none, and have no better words for it.
+const SEARCHED: [&str; 2] = [linearizable::NAME, sequential::NAME];
 
 /// The operations that prove a violation, and nothing else.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -105,31 +111,42 @@ pub fn explain(
     found: &Witness,
     clock: Clock<'_>,
 ) -> Witness {
-    let mut bench = Bench::new(question, check);
+    let mut bench = Bench::for_guarantee(question, guarantee, check);
     let Some(core) = bench.core(&found.operations) else {
         return retell(question, found, clock);
     };
     let history = question.history;
-    let told = core.operations.iter().map(|&id| history.operation(id));
-    let shown = told.flat_map(values).chain(core.legal.iter().flatten());
-    let format = &StoryFormat::new(clock, shown);
-    let mut story: Vec<String> = core
-        .operations
+    let culprit = history.operation(core.culprit());
+    let setting = question.setting;
+    let failed = (setting.initial_state == InitialState::Given)
+        .then(|| failed_source(history, culprit, setting.initial.as_ref()))
+        .flatten();
+    let mut operations = core.operations.clone();
+    if let Some(failed) = failed {
+        let before = operations[..operations.len() - 1].partition_point(|&id| id < failed);
+        operations.insert(before, failed);
+    }
+    let shown = operations
         .iter()
-        .map(|&id| tell_in(history, id, format))
-        .collect();
+        .flat_map(|&id| values(history.operation(id)))
+        .chain(core.legal.iter().flatten());
+    let format = &StoryFormat::new(clock, shown);
     let judge = bench.judge_of(&core.operations);
-    story.extend(reason::why(
+    let explanation = Explanation {
         question,
         guarantee,
-        &core,
-        judge.as_deref(),
+        core: &core,
+        judge: judge.as_deref(),
+        failed,
         format,
-    ));
-    let culprit = history.operation(core.culprit());
+    };
+    let story = operations
+        .iter()
+        .map(|&id| tell_in(history, id, format))
+        .chain(explanation.reasons())
+        .collect();
     let at = culprit.completed.as_ref().map_or(found.at, |c| c.at);
-    let summary = reason::summary(history, guarantee, &core, judge.as_deref(), format);
-    Witness::new(history, core.operations, at, summary, story)
+    Witness::new(history, operations, at, explanation.summary(), story)
 }
 
 /// The judge's own story, by another clock.

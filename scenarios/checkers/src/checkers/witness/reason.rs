@@ -6,100 +6,227 @@
 
 use std::collections::BTreeSet;
 
-use crate::checkers::story::{StoryFormat, capital, object, quote_update_in, user};
-use crate::checkers::{InitialState, Model, Order, Question, Witness};
+use crate::checkers::story::{StoryFormat, noun, object, user};
+use crate::checkers::unwritten::{failed_reason, sibling_writes, siblings_reason};
+use crate::checkers::{InitialState, Model, Order, Question, Witness, sequential};
 use crate::history::{Function, History, Operation, OperationId, Value};
 
-use super::Core;
+use super::{Core, SEARCHED};
 
-/// One line: who did what, and what they could have got. A judge that says who did what has said it.
-pub(super) fn summary(
-    history: &History,
-    guarantee: &str,
-    core: &Core,
-    judge: Option<&Witness>,
-    format: &StoryFormat<'_>,
-) -> String {
-    let culprit = history.operation(core.culprit());
-    let has_said = |told: &&Witness| told.summary.starts_with(&user(culprit));
-    if let Some(told) = judge
-        .filter(|_| !SEARCHED.contains(&guarantee))
-        .filter(has_said)
-    {
-        return told.summary.clone();
-    }
-    let key = object(culprit);
-    let (who, at) = (user(culprit), ended(history, core.culprit(), format));
-    let got = format.quote_or_nothing(culprit.returned());
-    let did = match &culprit.function {
-        Function::Read => format!("read {key} and got {got}"),
-        Function::Contains(element) => {
-            let element = format.quote_or_nothing(Some(element));
-            format!("asked whether {key} contains {element} and got {got}")
-        }
-        Function::Dequeue => format!("dequeued from {key} and got {got}"),
-        _ => {
-            let what = quote_update_in(culprit, format);
-            format!("got {what} acknowledged for {key}")
-        }
-    };
-    let legal = could(core, culprit, format);
-    format!("{who} {did} at {at}, which nothing explains{legal}")
+/// A core, and what is needed to put it into words.
+pub(super) struct Explanation<'a> {
+    pub(super) question: &'a Question<'a>,
+    pub(super) guarantee: &'a str,
+    pub(super) core: &'a Core,
+    /// The checker's own witness for the core.
+    pub(super) judge: Option<&'a Witness>,
+    /// A failed update whose value the culprit saw.
+    pub(super) failed: Option<OperationId>,
+    pub(super) format: &'a StoryFormat<'a>,
 }
 
-/// The guarantees whose judges search for orders: they know that there is none, and have no better words for it.
-const SEARCHED: [&str; 2] = ["linearizable", "sequential"];
+impl Explanation<'_> {
+    /// One line: who did what, and what the result should have been. A checker's summary that starts with the user is kept.
+    pub(super) fn summary(&self) -> String {
+        let (culprit, format) = (self.culprit(), self.format);
+        let who = user(culprit);
+        if let Some(own) = self.own_witness()
+            && own.summary.starts_with(&format!("{who} read "))
+        {
+            return own.summary.clone();
+        }
+        let key = object(culprit);
+        let got = format.quote_or_nothing(culprit.returned());
+        let did = match &culprit.function {
+            Function::Read => format!("{who} read {key} and got {got}"),
+            Function::Contains(element) => {
+                let element = format.quote(element);
+                format!("{who} asked whether {key} contains {element} and got {got}")
+            }
+            Function::Dequeue => format!("{who} dequeued from {key} and got {got}"),
+            Function::CompareAndSet { expected, new } => format!(
+                "{who}'s compare-and-set of {key} from {} to {} succeeded",
+                format.quote_or_nothing(expected.as_ref()),
+                format.quote(new)
+            ),
+            _ => format!("{who}'s {} on {key} succeeded", noun(culprit)),
+        };
+        let at = ended(self.question.history, culprit.id, format);
+        match self.expected() {
+            Some(expected) => format!("{did} at {at}; it should have {expected}"),
+            None => format!("{did} at {at}, which is not a legal result"),
+        }
+    }
 
-/// The lines below the operations: why they can't be, and what could.
-pub(super) fn why(
-    question: &Question<'_>,
-    guarantee: &str,
-    core: &Core,
-    judge: Option<&Witness>,
-    format: &StoryFormat<'_>,
-) -> Vec<String> {
-    let culprit = question.history.operation(core.culprit());
-    let legal = could(core, culprit, format);
-    let mut lines = origins(question.history, core, format);
-    let words: Vec<String> = judge
-        .filter(|_| !SEARCHED.contains(&guarantee))
-        .map(|told| told.story.iter().skip(told.operations.len()).cloned())
-        .into_iter()
-        .flatten()
-        .collect();
-    if !core.is_minimal {
-        lines.push("The budget ran out, so some of these operations may be irrelevant.".to_owned());
+    /// The lines below the operations: why they are not legal, and what would have been.
+    pub(super) fn reasons(&self) -> Vec<String> {
+        let mut lines = origins(self.question.history, self.core, self.format);
+        if !self.core.is_minimal {
+            lines.push(
+                "The budget ran out, so some of these operations may be irrelevant.".to_owned(),
+            );
+        }
+        let own: &[String] = self
+            .own_witness()
+            .and_then(|it| it.story.get(it.operations.len()..))
+            .unwrap_or_default();
+        let (result, expected) = (self.result(), self.expected());
+        if own.is_empty() {
+            let reason = self.reason().unwrap_or_else(|| self.no_order());
+            let expected = expected.map_or_else(String::new, |it| format!(". It should have {it}"));
+            let guarantee = self.guarantee;
+            lines.push(format!(
+                "{result}, but {reason}{expected}: {guarantee} is violated."
+            ));
+        } else {
+            lines.extend(expected.map(|it| format!("{result}; it should have {it}.")));
+            lines.extend_from_slice(own);
+        }
+        lines
     }
-    if words.is_empty() {
-        let reason = reason(question, core, format).unwrap_or_else(|| no_order(question, core));
-        let (who, answer) = (user(culprit), answer(culprit, format));
-        lines.push(capital(&format!(
-            "{who}'s {answer}, yet {reason}{legal}: {guarantee} is violated."
-        )));
-    } else if !legal.is_empty() {
-        let told = format!("{}'s {}{legal}.", user(culprit), answer(culprit, format));
-        lines.push(capital(&told));
+
+    fn culprit(&self) -> &Operation {
+        self.question.history.operation(self.core.culprit())
     }
-    lines.extend(words);
-    lines
+
+    /// The checker's own witness, if its words are the best there are. A search has none, and a sub-history lacks failed updates.
+    fn own_witness(&self) -> Option<&Witness> {
+        self.judge
+            .filter(|_| !SEARCHED.contains(&self.guarantee) && self.failed.is_none())
+    }
+
+    /// `The read returned 2`.
+    fn result(&self) -> String {
+        let (history, culprit) = (self.question.history, self.culprit());
+        let noun = noun(culprit);
+        let mut others = self.core.operations.iter().rev().skip(1);
+        let is_one_of_several = others.any(|&id| self::noun(history.operation(id)) == noun);
+        let the = if is_one_of_several { "The last" } else { "The" };
+        match &culprit.function {
+            Function::CompareAndSet { expected, .. } => {
+                let expected = self.format.quote_or_nothing(expected.as_ref());
+                format!("{the} {noun} found {expected}")
+            }
+            Function::Read | Function::Contains(_) | Function::Dequeue => {
+                let got = self.format.quote_or_nothing(culprit.returned());
+                format!("{the} {noun} returned {got}")
+            }
+            _ => format!("{the} {noun} succeeded"),
+        }
+    }
+
+    /// What the culprit should have done, if that is known: `returned 1 or 4`, `failed`.
+    fn expected(&self) -> Option<String> {
+        if matches!(self.culprit().function, Function::CompareAndSet { .. }) {
+            return Some("failed".to_owned());
+        }
+        let values: Vec<String> = self
+            .core
+            .legal
+            .iter()
+            .map(|value| self.format.quote_or_nothing(value.as_ref()))
+            .collect();
+        let values = match values.split_last()? {
+            (last, []) => last.clone(),
+            (last, others) => format!("{} or {last}", others.join(", ")),
+        };
+        let such_as = if self.core.more_legal {
+            "another value, such as "
+        } else {
+            ""
+        };
+        Some(format!("returned {such_as}{values}"))
+    }
+
+    /// The order that the guarantee must respect.
+    fn order(&self) -> Order {
+        if self.guarantee == sequential::NAME {
+            return Order::Session;
+        }
+        self.question.setting.order
+    }
+
+    fn no_order(&self) -> String {
+        let order = match self.order() {
+            Order::RealTime => "real time",
+            Order::Session => "each session's order",
+        };
+        match self.core.operations.len() {
+            1 => "no other operation can have produced that result".to_owned(),
+            count => {
+                format!(
+                    "no order of these {count} operations that respects {order} gives their results"
+                )
+            }
+        }
+    }
+
+    /// What became of the value that the culprit saw, where that is a simple story.
+    fn reason(&self) -> Option<String> {
+        let Self {
+            question,
+            core,
+            format,
+            ..
+        } = *self;
+        let (history, culprit) = (question.history, self.culprit());
+        if let Some(failed) = self.failed {
+            return Some(failed_reason(history.operation(failed)));
+        }
+        if question.setting.model == Model::Lock {
+            return who_held(history, core, format);
+        }
+        if !matches!(question.setting.model, Model::Register | Model::CasRegister) {
+            return None;
+        }
+        if let count @ 2.. = sibling_writes(history, culprit).len() {
+            return Some(siblings_reason(count));
+        }
+        let saw = sight(culprit)?;
+        let past = Past {
+            question,
+            order: self.order(),
+            core,
+            culprit,
+            saw,
+            sources: sources(history, culprit, saw),
+        };
+        past.not_yet(format)
+            .or_else(|| past.replaced(format))
+            .or_else(|| past.passed_by(format))
+            .or_else(|| past.rival())
+    }
 }
 
 /// More values than this are not told of.
 const ORIGINS_MAX: usize = 4;
 
-/// Where the values that are seen in a core come from, when that is not in it: `2 was written once, at line 7.`
+/// Where the values that are seen in a core come from, when that is not in it: `(2 was written by process 1 at line 7.)`
 fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<String> {
-    let mut known = BTreeSet::new();
-    let mut lines = Vec::new();
+    let mut seen = Vec::new();
     for &id in &core.operations {
         let operation = history.operation(id);
         let saw = match &operation.function {
             Function::Dequeue => operation.returned(),
             _ => sight(operation).flatten(),
         };
-        let Some(value) = saw.filter(|value| known.insert((history.key_id(id), *value))) else {
+        let siblings = sibling_writes(history, operation);
+        let siblings = siblings
+            .iter()
+            .filter_map(|&id| history.operation(id).written());
+        seen.extend(
+            saw.into_iter()
+                .chain(siblings)
+                .map(|value| (operation, value)),
+        );
+    }
+    let mut known = BTreeSet::new();
+    let mut lines = Vec::new();
+    for (operation, value) in seen {
+        let id = operation.id;
+        if lines.len() == ORIGINS_MAX || !known.insert((history.key_id(id), value)) {
             continue;
-        };
+        }
         let mut sources = sources(history, operation, Some(value));
         sources.retain(|source| *source != id);
         let Some(&first) = sources.first() else {
@@ -114,7 +241,7 @@ fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<Stri
         let began = history.operation(first);
         let at = format.name(began.invoked_at, history.invoked(first));
         let how_often = match sources.len() {
-            1 => format!("once, at {at}"),
+            1 => format!("by {} at {at}", user(began)),
             count => format!("{count} times, first at {at}"),
         };
         let put = match began.function {
@@ -126,56 +253,7 @@ fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<Stri
             format.quote_or_nothing(Some(value))
         ));
     }
-    lines.truncate(ORIGINS_MAX);
     lines
-}
-
-/// `read returned 2`.
-fn answer(culprit: &Operation, format: &StoryFormat<'_>) -> String {
-    let got = format.quote_or_nothing(culprit.returned());
-    match &culprit.function {
-        Function::CompareAndSet { expected, .. } => {
-            let expected = format.quote_or_nothing(expected.as_ref());
-            format!("compare-and-set found {expected}")
-        }
-        Function::Read | Function::Contains(_) | Function::Dequeue => {
-            format!("{} returned {got}", noun(culprit))
-        }
-        _ => format!("{} was acknowledged", noun(culprit)),
-    }
-}
-
-fn noun(operation: &Operation) -> &'static str {
-    match &operation.function {
-        Function::CompareAndSet { .. } => "compare-and-set",
-        Function::Contains(_) => "question",
-        other => other.name(),
-    }
-}
-
-/// `; it could have returned 1 or 4`, where anything is known.
-fn could(core: &Core, culprit: &Operation, format: &StoryFormat<'_>) -> String {
-    if matches!(culprit.function, Function::CompareAndSet { .. }) {
-        return "; it could only have failed".to_owned();
-    }
-    let values: Vec<String> = core
-        .legal
-        .iter()
-        .map(|value| format.quote_or_nothing(value.as_ref()))
-        .collect();
-    let Some((last, others)) = values.split_last() else {
-        return String::new();
-    };
-    let values = match others {
-        [] => last.clone(),
-        others => format!("{} or {last}", others.join(", ")),
-    };
-    let more = if core.more_legal {
-        ", for instance"
-    } else {
-        ""
-    };
-    format!("; it could have returned {values}{more}")
 }
 
 fn ended(history: &History, id: OperationId, format: &StoryFormat<'_>) -> String {
@@ -186,48 +264,11 @@ fn ended(history: &History, id: OperationId, format: &StoryFormat<'_>) -> String
     format.name(at, place)
 }
 
-fn no_order(question: &Question<'_>, core: &Core) -> String {
-    let keeps = match question.setting.order {
-        Order::RealTime => "in which each takes effect between its beginning and its end",
-        Order::Session => "that respects each session's order",
-    };
-    match core.operations.len() {
-        1 => "no earlier or concurrent operation explains that".to_owned(),
-        count => format!(
-            "there is no order of these {count} operations {keeps} and that explains all their results, whatever the \
-             other operations did"
-        ),
-    }
-}
-
-/// What became of the value that the culprit saw, where that is a simple story.
-fn reason(question: &Question<'_>, core: &Core, format: &StoryFormat<'_>) -> Option<String> {
-    let history = question.history;
-    if question.setting.model == Model::Lock {
-        return who_held(history, core, format);
-    }
-    if !matches!(question.setting.model, Model::Register | Model::CasRegister) {
-        return None;
-    }
-    let culprit = history.operation(core.culprit());
-    let saw = sight(culprit)?;
-    let past = Past {
-        question,
-        core,
-        culprit,
-        saw,
-        sources: sources(history, culprit, saw),
-    };
-    past.not_yet(format)
-        .or_else(|| past.replaced(format))
-        .or_else(|| past.passed_by(format))
-}
-
 /// Who held a lock that somebody else got, or released without having it.
 fn who_held(history: &History, core: &Core, format: &StoryFormat<'_>) -> Option<String> {
     let culprit = history.operation(core.culprit());
     match (&culprit.function, &core.operations[..]) {
-        (Function::Release, [_]) => Some("they did not hold it".to_owned()),
+        (Function::Release, [_]) => Some("the session did not hold the lock".to_owned()),
         (Function::Acquire, &[first, _])
             if history.operation(first).function == Function::Acquire =>
         {
@@ -235,9 +276,7 @@ fn who_held(history: &History, core: &Core, format: &StoryFormat<'_>) -> Option<
                 user(history.operation(first)),
                 ended(history, first, format),
             );
-            Some(format!(
-                "{who} held it from {at} on, and had not released it"
-            ))
+            Some(format!("{who} had held the lock since {at}"))
         }
         _ => None,
     }
@@ -273,6 +312,8 @@ fn sources(history: &History, culprit: &Operation, value: Option<&Value>) -> Vec
 /// What is known of the value that the culprit saw.
 struct Past<'a> {
     question: &'a Question<'a>,
+    /// The order that the guarantee must respect.
+    order: Order,
     core: &'a Core,
     culprit: &'a Operation,
     saw: Option<&'a Value>,
@@ -319,12 +360,15 @@ impl Past<'_> {
                 ));
             }
             return Some(match self.saw {
-                None => "nothing had removed what was there".to_owned(),
+                None => "nothing had deleted the initial value".to_owned(),
                 Some(_) => format!("nobody ever wrote {value}"),
             });
         };
-        let is_later = Some(history.invoked(first)) > history.completed(self.culprit.id);
-        if !is_later || self.question.setting.order == Order::Session {
+        if !self
+            .sources
+            .iter()
+            .all(|&it| self.precedes(self.culprit.id, it))
+        {
             return None;
         }
         let began = format.name(history.operation(first).invoked_at, history.invoked(first));
@@ -341,15 +385,15 @@ impl Past<'_> {
         let by = others.into_iter().find(|&id| {
             let operation = history.operation(id);
             let leaves = operation.is_update() && operation.written() != self.saw;
-            let before = history.completed(id) < Some(history.invoked(self.culprit.id));
+            let before = self.precedes(id, self.culprit.id);
             leaves && operation.is_ok() && before && self.all_before(id)
         })?;
         let new = format.quote_or_nothing(history.operation(by).written());
         let at = ended(history, by, format);
         Some(format!(
-            "{} by {at}, before the {} began",
+            "{} no later than {at}, {}",
             self.gave_way_to(&new, format),
-            noun(self.culprit)
+            self.before_it_began()
         ))
     }
 
@@ -358,7 +402,7 @@ impl Past<'_> {
         let history = self.question.history;
         let seen = self.others().into_iter().find(|&id| {
             let operation = history.operation(id);
-            let before = history.completed(id) < Some(history.invoked(self.culprit.id));
+            let before = self.precedes(id, self.culprit.id);
             let newer = sight(operation).filter(|value| *value != self.saw);
             let newer = newer.map(|value| sources(history, self.culprit, value));
             let newer = newer.filter(|sources| !sources.is_empty());
@@ -368,28 +412,60 @@ impl Past<'_> {
         let new = format.quote_or_nothing(sight(operation).flatten());
         let (who, at) = (user(operation), ended(history, seen, format));
         Some(format!(
-            "{}, as {who} had seen by {at}, before the {} began",
+            "{}, as {who} saw at {at}, {}",
             self.gave_way_to(&new, format),
-            noun(self.culprit)
+            self.before_it_began()
         ))
     }
 
-    /// `1 had been replaced by 2`.
-    fn gave_way_to(&self, new: &str, format: &StoryFormat<'_>) -> String {
-        let old = format.quote_or_nothing(self.saw);
-        match new {
-            "nothing" => format!("{old} had been removed"),
-            _ if self.saw.is_none() => format!("{new} had been written"),
-            _ => format!("{old} had been replaced by {new}"),
+    /// The only other operation is a compare-and-set that succeeded from the same value.
+    fn rival(&self) -> Option<String> {
+        let &[other, _] = &self.core.operations[..] else {
+            return None;
+        };
+        let other = self.question.history.operation(other);
+        let is_rival = other.is_update()
+            && self.culprit.is_update()
+            && other.key == self.culprit.key
+            && sight(other) == Some(self.saw);
+        is_rival.then(|| {
+            format!(
+                "so did {}'s, and whichever came first changed the value",
+                user(other)
+            )
+        })
+    }
+
+    fn before_it_began(&self) -> String {
+        match self.order {
+            Order::RealTime => format!("before this {} began", noun(self.culprit)),
+            Order::Session => "earlier in the same session".to_owned(),
         }
     }
 
-    /// The other operations of the core on this key, the latest first; none where there is no real time.
+    /// Whether one operation ended before another began, in the order that the guarantee must respect.
+    fn precedes(&self, earlier: OperationId, later: OperationId) -> bool {
+        let history = self.question.history;
+        let session = |id| history.operation(id).session;
+        history
+            .completed(earlier)
+            .is_some_and(|end| end < history.invoked(later))
+            && (self.order == Order::RealTime || session(earlier) == session(later))
+    }
+
+    /// `2 had replaced 1`.
+    fn gave_way_to(&self, new: &str, format: &StoryFormat<'_>) -> String {
+        let old = format.quote_or_nothing(self.saw);
+        match new {
+            "nothing" => format!("{old} had been deleted"),
+            _ if self.saw.is_none() => format!("{new} had been written"),
+            _ => format!("{new} had replaced {old}"),
+        }
+    }
+
+    /// The other operations of the core on this key, the latest first.
     fn others(&self) -> Vec<OperationId> {
         let history = self.question.history;
-        if self.question.setting.order == Order::Session {
-            return Vec::new();
-        }
         let (_, others) = self.core.operations.split_last().expect("a culprit");
         let key = history.key_id(self.culprit.id);
         let others = others.iter().rev().copied();
@@ -400,9 +476,8 @@ impl Past<'_> {
     fn all_before(&self, update: OperationId) -> bool {
         let history = self.question.history;
         self.sources.iter().all(|&source| {
-            let done = history.operation(source).is_ok()
-                && history.completed(source) < Some(history.invoked(update));
-            done || Some(history.invoked(source)) > history.completed(self.culprit.id)
+            let done = history.operation(source).is_ok() && self.precedes(source, update);
+            done || self.precedes(self.culprit.id, source)
         })
     }
 }

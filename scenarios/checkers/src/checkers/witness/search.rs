@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 
 use crate::checkers::{Budget, Check, Finding, Question, Setting, Witness};
 use crate::ddmin;
-use crate::history::{Function, KeyId, Operation, OperationId, Place, Value};
+use crate::history::{Function, History, KeyId, Operation, OperationId, Place, Value};
 
-use super::Core;
 use super::project::{SubHistory, project};
 use super::relevance::Updates;
+use super::{Core, SEARCHED};
 
 /// One history, and what was spent on it.
 pub(super) struct Bench<'a> {
@@ -20,6 +20,8 @@ pub(super) struct Bench<'a> {
     setting: Setting,
     pub(super) cost: u64,
     cost_max: u64,
+    /// Whether each sub-history gets only the budget for [a few passes](few_passes).
+    is_hurried: bool,
 }
 
 /// What a judge says of a sub-history.
@@ -63,6 +65,21 @@ impl<'a> Bench<'a> {
             setting,
             cost: 0,
             cost_max: (budget.states / 2).saturating_add(events.saturating_mul(LOOKS)),
+            is_hurried: false,
+        }
+    }
+
+    /// The same for a guarantee of the catalog. A checker that does not search for an order enumerates the updates that ambiguous
+    /// reads may have seen. In all but tiny sub-histories that exhausts any budget, so it is stopped early.
+    pub(super) fn for_guarantee(question: &'a Question<'a>, guarantee: &str, check: Check) -> Self {
+        let history = question.history;
+        let has_ambiguous_reads = history.first_repeated_write().is_some()
+            || history
+                .operations()
+                .any(|it| it.function == Function::Delete);
+        Self {
+            is_hurried: has_ambiguous_reads && !SEARCHED.contains(&guarantee),
+            ..Self::new(question, check)
         }
     }
 
@@ -87,9 +104,13 @@ impl<'a> Bench<'a> {
         if self.cost >= self.cost_max {
             return Said::Undecided;
         }
+        let mut setting = self.setting.clone();
+        if self.is_hurried {
+            setting.budget.states = setting.budget.states.min(few_passes(&sub.history));
+        }
         let question = Question {
             history: &sub.history,
-            setting: &self.setting,
+            setting: &setting,
             finals: None,
             at: self.question.at,
         };
@@ -282,6 +303,15 @@ impl<'a> Bench<'a> {
             matches!(self.said(&with(others, culprit)), Said::Explained)
         })
     }
+}
+
+/// A budget for about three passes over a history for each session that reads, which is what the dearest checker without a search
+/// needs, and for trying all choices in a tiny history.
+fn few_passes(history: &History) -> u64 {
+    const STATES_MIN: usize = 2_000;
+    let reads = history.operations().filter(|it| !it.is_update());
+    let readers: BTreeSet<_> = reads.map(|it| it.session).collect();
+    (STATES_MIN + 3 * (readers.len() + 1) * history.operation_count()) as u64
 }
 
 /// What tells us anything: what happened, and updates that may have.

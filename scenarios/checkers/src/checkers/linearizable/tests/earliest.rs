@@ -1,5 +1,6 @@
 //! Many keys, one of them hard: the others are judged all the same, and the first fall is told.
 
+use crate::checkers::linearizable::Looks;
 use proptest::prelude::*;
 
 use super::{Kind, on_kinds, question, setting, show};
@@ -88,7 +89,7 @@ fn first_of_all(history: &History, model: Model) -> Option<OperationId> {
         let mut kept = judge.everything();
         kept.retain(|&(id, _)| history.key_id(id).0 as usize == key);
         if judge.judge(&kept, Precedence::RealTime) == linearizable::Decision::Violated {
-            culprits.push(explain(&mut judge, &kept, Precedence::RealTime).culprit);
+            culprits.push(explain(&mut judge, &kept, Precedence::RealTime, Looks::ALL).culprit);
         }
     }
     culprits.into_iter().min_by_key(|&id| history.completed(id))

@@ -415,7 +415,7 @@ fn the_culprit_is_one_demand_too_many_and_its_legal_answers_are_all_found() {
             }
             let mut judge = Judge::new(history, &setting(model)).expect("known functions");
             let kept = judge.everything();
-            let impossible = explain(&mut judge, &kept, Precedence::RealTime);
+            let impossible = explain(&mut judge, &kept, Precedence::RealTime, super::Looks::ALL);
             let end = history
                 .completed(impossible.culprit)
                 .expect("culprits have ended");
@@ -493,7 +493,7 @@ fn the_witness_names_the_culprit_and_what_would_have_been_legal() {
     assert_eq!(first.operations, [one, two, stale]);
     assert_eq!(
         first.summary,
-        "user u2 reads x and gets \"1\", where only \"2\" was possible"
+        "u2 reads x and gets \"1\", where only \"2\" was possible"
     );
     let ruling = sequential::check(&question(&sketch.history, &setting)).expect("supported");
     assert_eq!(ruling.finding, Finding::Holds, "u2 may be late");

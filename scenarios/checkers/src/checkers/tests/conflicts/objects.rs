@@ -74,7 +74,7 @@ fn an_element_that_stands_more_often_than_it_was_appended_is_duplicated() {
     assert_eq!(operations(&fell), [a.0, culprit.0]);
     assert_eq!(
         fell.witness().expect("it falls").summary,
-        "user u9 read x: \"a\" is there 2 times"
+        "u9 read x: \"a\" appears twice"
     );
     s.does(1, append("a"));
     let at_the_end = judged(DUPLICATED, &s, &[Some(list(&["a", "a"]))]);

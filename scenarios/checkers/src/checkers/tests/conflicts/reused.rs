@@ -23,7 +23,7 @@ fn a_number_that_is_given_twice_is_reused() {
     let witness = fell.witness().expect("it falls");
     assert_eq!(
         witness.summary,
-        "\"u1\" and \"u2\" were both given number 2 of users"
+        "\"u1\" and \"u2\" were both given number 2 in users"
     );
 }
 

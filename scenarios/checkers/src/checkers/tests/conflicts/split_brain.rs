@@ -31,7 +31,7 @@ fn a_leader_that_goes_on_without_what_another_accepted_is_a_second_brain() {
     assert_eq!(operations(&fell), [old.0, other.0, own.0, read.0]);
     assert_eq!(
         fell.witness().expect("it falls").summary,
-        "l1 accepts updates and does not know of user u1's update of x, which l2 accepted"
+        "l1 accepts updates and does not know of u1's update of x, which l2 accepted"
     );
 }
 

@@ -38,7 +38,7 @@ fn two_updates_from_one_version_lose_one() {
     let witness = fell.witness().expect("it falls");
     assert_eq!(
         witness.summary,
-        "user u1 and user u2 both updated x from the same version, and one update is lost"
+        "u1 and u2 both updated x from the same version, and one update is lost"
     );
     let last = witness.story.last().expect("a story");
     assert!(
@@ -69,7 +69,7 @@ fn an_update_from_a_stale_read_overwrites_what_was_never_seen() {
     let summary = &fell.witness().expect("it falls").summary;
     assert_eq!(
         summary,
-        "user u1 overwrote user u3's update of x without having seen it"
+        "u1 overwrote u3's update of x without having seen it"
     );
 }
 
@@ -178,7 +178,7 @@ fn of_two_writes_at_once_the_one_that_nobody_ever_sees_was_discarded() {
     assert_eq!(operations(&fell), [a.0, b.0]);
     assert_eq!(
         fell.witness().expect("it falls").summary,
-        "user u1's acknowledged write to x was silently discarded: user u2's concurrent one was kept"
+        "u1's acknowledged write of x was silently discarded in favour of u2's concurrent update"
     );
     let other = judged(DISCARDED, &s, &[Some("a".into())]);
     assert!(
@@ -186,7 +186,7 @@ fn of_two_writes_at_once_the_one_that_nobody_ever_sees_was_discarded() {
             .witness()
             .expect("it falls")
             .summary
-            .starts_with("user u2's")
+            .starts_with("u2's")
     );
 }
 
@@ -242,7 +242,7 @@ fn what_was_deleted_and_is_held_in_the_end_was_resurrected() {
     assert_eq!(operations(&fell), [write_a.0, gone.0, delete.0]);
     assert_eq!(
         fell.witness().expect("it falls").summary,
-        "r2 holds \"a\" of x again, which user u1 had deleted"
+        "r2 holds x = \"a\" again after u1 deleted it"
     );
     assert_eq!(judged(RESURRECTED, &s, &[None, None]).holds(), Some(true));
     s.does(0, write("b"));
@@ -291,7 +291,7 @@ fn siblings_beyond_the_bound_explode() {
     assert_eq!(operations(&fell), [0, 1, 2, 3]);
     assert_eq!(
         fell.witness().expect("it falls").summary,
-        "user u1 reads x and gets 3 siblings"
+        "u1 read x and got 3 siblings"
     );
     assert_eq!(
         ask(SIBLINGS, &s.history, None, &bound(3)).holds(),

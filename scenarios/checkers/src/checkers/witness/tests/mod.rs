@@ -2,6 +2,7 @@
 //! known, and by reading them.
 
 mod cores;
+mod deletes;
 mod histories;
 mod mutants;
 mod oracle;

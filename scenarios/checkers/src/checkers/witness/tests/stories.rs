@@ -77,6 +77,31 @@ fn a_compare_and_set_that_should_have_failed() {
 }
 
 #[test]
+fn two_compare_and_sets_from_one_value() {
+    let mut s = Sketch::new();
+    let [one, other] = ["a", "b"].map(|new| Function::CompareAndSet {
+        expected: None,
+        new: new.into(),
+    });
+    let (one, other) = (s.begin(0, one), s.begin(1, other));
+    s.ok(one);
+    s.ok(other);
+    insta::assert_snapshot!("rival_updates", story(&s.history, Model::CasRegister));
+}
+
+#[test]
+fn siblings_are_quoted_whole_and_traced_to_their_writes() {
+    let mut s = Sketch::new();
+    let siblings = ["written in the east", "written in the west"];
+    s.does(0, write(siblings[0]));
+    s.does(1, write(siblings[1]));
+    let read = s.begin(2, Function::Read);
+    let list = Value::List(siblings.map(Value::from).into());
+    s.complete(read, Completion::Ok(Some(list)));
+    insta::assert_snapshot!("siblings", story(&s.history, Model::Register));
+}
+
+#[test]
 fn a_counter_that_lost_an_addition_and_a_queue_that_gave_twice() {
     let mut s = Sketch::new();
     for session in 0..3 {
