@@ -7,6 +7,7 @@ use serde::Serialize;
 use crate::checkers::guarantee::Standing;
 use crate::checkers::{Finding, Order, Question, Witness};
 
+use super::coverage::{self, Outcomes};
 use super::judges;
 use super::{Asked, Case, LADDER, SCHEMA, help};
 
@@ -130,6 +131,18 @@ pub struct Answer {
     pub(super) model: &'static str,
     pub(super) order: Order,
     pub(super) help: Vec<String>,
+    pub(super) coverage: Coverage,
+}
+
+/// How much of the file was used, and what it tested.
+#[derive(Clone, Debug, Serialize)]
+pub(super) struct Coverage {
+    pub(super) operations: Outcomes,
+    /// Why the history tests nothing.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub(super) untested: Option<&'static str>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    ignored_fields: Vec<String>,
 }
 
 /// The answer to a ladder, as JSON.
@@ -143,6 +156,8 @@ struct Ladder<'a> {
     implications: Vec<[&'static str; 2]>,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     help: &'a [String],
+    #[serde(flatten)]
+    coverage: &'a Coverage,
 }
 
 /// The answer to one guarantee, as JSON.
@@ -153,6 +168,8 @@ struct One<'a> {
     rung: &'a Rung,
     #[serde(skip_serializing_if = "<[_]>::is_empty")]
     help: &'a [String],
+    #[serde(flatten)]
+    coverage: &'a Coverage,
 }
 
 /// The verdict on several guarantees.
@@ -165,7 +182,13 @@ impl Answer {
     pub(super) fn new(case: &Case<'_>, asked: Asked, rungs: Vec<Rung>) -> Self {
         let history = &case.imported.history;
         let verdict = strongest(&rungs);
+        let ignored = case.imported.ignored_fields().iter();
         Self {
+            coverage: Coverage {
+                operations: Outcomes::of(history),
+                untested: coverage::untested(case, &rungs),
+                ignored_fields: ignored.map(|field| field.name.clone()).collect(),
+            },
             help: help::of(case, &rungs, verdict),
             file: case.file.to_owned(),
             asked,
@@ -199,6 +222,7 @@ impl Answer {
                 schema: SCHEMA,
                 rung,
                 help: &self.help,
+                coverage: &self.coverage,
             }),
             (_, rungs) => serde_json::to_string(&Ladder {
                 schema: SCHEMA,
@@ -208,6 +232,7 @@ impl Answer {
                 ladder: rungs,
                 implications: judges::implications(rungs),
                 help: &self.help,
+                coverage: &self.coverage,
             }),
         };
         text.expect("an answer holds only numbers and texts")

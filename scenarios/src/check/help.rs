@@ -2,21 +2,67 @@
 
 use std::collections::BTreeSet;
 
-use crate::checkers::story::{object, quote_or_nothing};
-use crate::checkers::{Finding, InitialState, Model, Question, Setting, find};
-use crate::history::{Function, KeyId, Operation, OperationId, Place, Value};
+use crate::checkers::story::quote_or_nothing;
+use crate::checkers::{Finding, Model, Question, Setting, find};
+use crate::file::quoted;
+use crate::history::{Function, KeyId, Operation, OperationId, Value};
 
-use super::{Case, Rung, Verdict};
+use super::{Case, Rung, Verdict, initial};
+
+/// More ignored fields than this are not named.
+const FIELDS_NAMED_MAX: usize = 8;
 
 /// Sentences that say what to look at, the likeliest cause first.
 pub(super) fn of(case: &Case<'_>, rungs: &[Rung], verdict: Verdict) -> Vec<String> {
-    let mixed = mixed_types(case);
-    let mut help: Vec<String> = mixed.iter().map(|it| it.tell(case)).collect();
-    if verdict == Verdict::Violated && mixed.is_none() {
-        help.extend(unknown_beginning(case));
+    let mut help = Vec::new();
+    if let Some(mixed) = mixed_types(case) {
+        help.push(mixed.tell(case));
+    } else {
+        help.extend(initial::hint(case, rungs, verdict));
         help.extend(only_out_of_order(case, rungs));
     }
+    if verdict == Verdict::Violated {
+        help.extend(ignored_fields(case));
+    }
     help
+}
+
+/// The fields that were not read, any of which may have changed the verdict.
+fn ignored_fields(case: &Case<'_>) -> Option<String> {
+    let fields = case.imported.ignored_fields();
+    let mut names: Vec<String> = fields
+        .iter()
+        .take(FIELDS_NAMED_MAX)
+        .map(|field| format!("{} (line {})", quoted(&field.name), field.line))
+        .collect();
+    if fields.len() > FIELDS_NAMED_MAX {
+        names.push("others".to_owned());
+    }
+    let (names, subject) = match names.split_last()? {
+        (only, []) => (format!("the field {only} was"), "it"),
+        (last, rest) => (
+            format!("the fields {} and {last} were", rest.join(", ")),
+            "one of them",
+        ),
+    };
+    let order = if case.imported.has_times {
+        ""
+    } else {
+        "; without `time`, events count in the order of the file"
+    };
+    Some(format!(
+        "{names} ignored: if {subject} holds a time, key, session or result, the violation may be a false alarm{order}"
+    ))
+}
+
+/// Whether a guarantee holds if the history is read in another way.
+pub(super) fn holds_with(case: &Case<'_>, guarantee: &str, setting: &Setting) -> bool {
+    let question = Question {
+        setting,
+        ..case.question()
+    };
+    let ruling = find(guarantee).map(|entry| entry.judge(&question));
+    matches!(ruling, Some(Ok(ruling)) if ruling.finding == Finding::Holds)
 }
 
 /// Whether a queue does nothing wrong but that it keeps no order, which many do not promise.
@@ -33,12 +79,7 @@ fn only_out_of_order(case: &Case<'_>, rungs: &[Rung]) -> Option<String> {
         model: Model::UnorderedQueue,
         ..case.setting.clone()
     };
-    let question = Question {
-        setting: &setting,
-        ..case.question()
-    };
-    let ruling = find(guarantee)?.judge(&question).ok()?;
-    (ruling.finding == Finding::Holds).then(|| {
+    holds_with(case, guarantee, &setting).then(|| {
         format!(
             "only the order is wrong: with `--model unordered-queue`, whose elements may come out in any order, the history is \
              {guarantee}"
@@ -58,7 +99,7 @@ impl MixedTypes {
         let name = |value: &Value| match value {
             Value::Int(_) => format!("the number {value}"),
             Value::Text(_) => format!("the text {}", quote_or_nothing(Some(value))),
-            _ => format!("the truth {value}"),
+            _ => format!("the boolean {value}"),
         };
         format!(
             "line {} has {} where {} was written: the checker treats these as different values; write both the same way",
@@ -139,58 +180,8 @@ fn parts(value: &Value) -> Vec<&Value> {
     }
 }
 
-/// A read of what nobody can have put there: perhaps it was there before the history began.
-fn unknown_beginning(case: &Case<'_>) -> Option<String> {
-    let (history, setting) = (&case.imported.history, case.setting);
-    if setting.initial_state == InitialState::Any {
-        return None;
-    }
-    let mut first_updates: Vec<Option<Place>> = vec![None; history.key_count()];
-    for operation in history.operations().filter(|it| it.is_update()) {
-        let first = &mut first_updates[history.key_id(operation.id).0 as usize];
-        first.get_or_insert(history.invoked(operation.id));
-    }
-    let is_register = matches!(setting.model, Model::Register | Model::CasRegister);
-    let is_from_before = |operation: &&Operation| {
-        let (id, key) = (operation.id, history.key_id(operation.id));
-        let value = match &operation.function {
-            Function::Read | Function::Dequeue => operation.returned(),
-            Function::CompareAndSet { expected, .. } if operation.is_ok() => expected.as_ref(),
-            _ => None,
-        };
-        let Some(value) = value.filter(|&it| !is_empty(it) && setting.initial.as_ref() != Some(it))
-        else {
-            return false;
-        };
-        let first = first_updates[key.0 as usize].filter(|&place| place < history.invoked(id));
-        let is_untouched = first.is_none_or(|place| Some(place) > history.completed(id));
-        is_untouched || is_register && history.find_write(key, value).is_none()
-    };
-    let operation = history.operations().find(is_from_before)?;
-    let value = match &operation.function {
-        Function::CompareAndSet { expected, .. } => expected.as_ref(),
-        _ => operation.returned(),
-    };
-    Some(format!(
-        "line {} found {} in {}, which was never written: if keys had values before the history began, give them with \
-         `--initial`, or use `--initial any` if they are unknown",
-        line_of_end(case, operation.id),
-        quote_or_nothing(value),
-        object(operation),
-    ))
-}
-
-/// Whether a value is what models hold where there is nothing.
-fn is_empty(value: &Value) -> bool {
-    match value {
-        Value::Text(text) => text.is_empty(),
-        Value::List(list) => list.is_empty(),
-        Value::Int(number) => *number == 0,
-        Value::Null | Value::Bool(_) => false,
-    }
-}
-
-fn line_of_end(case: &Case<'_>, id: OperationId) -> usize {
+/// The line on which an operation ended, or began if it never ended.
+pub(super) fn line_of_end(case: &Case<'_>, id: OperationId) -> usize {
     let history = &case.imported.history;
     let place = history.completed(id).unwrap_or_else(|| history.invoked(id));
     case.imported.line(place)

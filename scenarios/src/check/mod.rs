@@ -12,7 +12,9 @@
 //! [nothing is judged by a bound in time](timeless).
 
 mod answer;
+mod coverage;
 mod help;
+mod initial;
 mod judges;
 mod picture;
 #[cfg(test)]

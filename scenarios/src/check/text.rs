@@ -18,6 +18,9 @@ impl Answer {
             }
             (_, rungs) => ladder(&mut text, rungs),
         }
+        if let Some(reason) = self.coverage.untested {
+            let _ = writeln!(text, "\nwarning: {reason}, so nothing was tested");
+        }
         if !self.help.is_empty() {
             text.push('\n');
         }
@@ -37,8 +40,8 @@ impl Answer {
             counted(self.operations, "operation"),
         );
         format!(
-            "{}: {events}, {operations}, {order}; model {}\n\n",
-            self.file, self.model
+            "{}: {events}, {operations} ({}), {order}; model {}\n\n",
+            self.file, self.coverage.operations, self.model
         )
     }
 }
@@ -48,7 +51,7 @@ fn counted(count: usize, what: &str) -> String {
     format!("{count} {what}{plural}")
 }
 
-/// `holds`, `falls at line 12`, `undecided: …`.
+/// `holds`, `violated at line 12`, `undecided: …`.
 fn in_words(rung: &Rung) -> String {
     let reason = rung.reason.as_deref();
     match rung.verdict {
@@ -61,7 +64,7 @@ fn in_words(rung: &Rung) -> String {
                 .culprit
                 .map_or_else(String::new, |line| format!(" at line {line}"));
             let since = reason.map_or_else(String::new, |reason| format!(", since {reason}"));
-            format!("falls{at}{since}")
+            format!("violated{at}{since}")
         }
         Verdict::Undecided => format!("undecided: {}", reason.unwrap_or("no reason was given")),
     }

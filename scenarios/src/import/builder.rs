@@ -13,7 +13,11 @@ use crate::history::{
 };
 
 use super::event::{Event, Kind, Name, Part, Wrong};
+use super::ignored::IgnoredFields;
 use super::{Add, Conventions, FaultMark, Format, Imported, functions};
+
+/// The reason for a failure or an unknown outcome if the file gives none.
+const NO_REASON: &str = "no reason given";
 
 /// What an end says besides its outcome has to fit what the beginning said, or not.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -86,7 +90,12 @@ impl Builder {
         }
     }
 
-    pub(super) fn into_imported(self, format: Format, conventions: Conventions) -> Imported {
+    pub(super) fn into_imported(
+        self,
+        format: Format,
+        conventions: Conventions,
+        ignored: IgnoredFields,
+    ) -> Imported {
         Imported {
             history: self.history,
             format,
@@ -94,6 +103,7 @@ impl Builder {
             faults: self.faults,
             lines: self.lines,
             conventions,
+            ignored,
         }
     }
 
@@ -440,9 +450,9 @@ impl Builder {
     }
 
     fn completion(&self, event: &Event<'_>, id: OperationId) -> Result<Completion, Wrong> {
-        let reason = |otherwise: &'static str| {
+        let reason = || {
             let told = event.error.as_deref();
-            told.map_or(Reason::Borrowed(otherwise), |told| {
+            told.map_or(Reason::Borrowed(NO_REASON), |told| {
                 Reason::Owned(told.to_owned())
             })
         };
@@ -454,8 +464,8 @@ impl Builder {
                 }
                 Completion::Ok(functions::returned(function, event.value.clone())?)
             }
-            Kind::Fail => Completion::Fail(reason("it failed")),
-            Kind::Info | Kind::Invoke => Completion::Info(reason("nobody knows")),
+            Kind::Fail => Completion::Fail(reason()),
+            Kind::Info | Kind::Invoke => Completion::Info(reason()),
         })
     }
 

@@ -102,6 +102,17 @@ fn is_row(line: &[u8]) -> bool {
     rows(line).next() == Some(true)
 }
 
+/// Whether a line is meant as a row, even if its type is misspelt or cut off: it begins with a process and a keyword.
+pub(super) fn resembles_row(line: &str) -> bool {
+    let mut words = line.split_ascii_whitespace();
+    let process = words.next().is_some_and(|word| is_process(word.as_bytes()));
+    process && words.next().is_some_and(|word| word.starts_with(':'))
+}
+
+fn is_process(word: &[u8]) -> bool {
+    word == b":nemesis" || word.iter().all(u8::is_ascii_digit)
+}
+
 /// Whether another row begins somewhere in what should be the end of one.
 pub(super) fn holds_row(text: &str) -> bool {
     rows(text.as_bytes()).any(|begins| begins)
@@ -113,7 +124,6 @@ fn rows(text: &[u8]) -> impl Iterator<Item = bool> {
         text.split(u8::is_ascii_whitespace)
             .filter(|word| !word.is_empty())
     };
-    let is_process = |word: &[u8]| word == b":nemesis" || word.iter().all(u8::is_ascii_digit);
     let is_type = |word: &[u8]| [&b":invoke"[..], b":ok", b":fail", b":info"].contains(&word);
     let pairs = words().zip(words().skip(1));
     pairs.map(move |(first, second)| is_process(first) && is_type(second))

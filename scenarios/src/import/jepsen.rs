@@ -2,7 +2,9 @@
 //!
 //! One after the other or in one vector, as records (`#jepsen.history.Op{…}`) or plain maps; or as rows of a `history.txt`,
 //! `0  :invoke  :read  nil`: process, type, function, value and error between tabs, or between blanks where somebody pasted
-//! them. What differs from the native format:
+//! them. The error of a row may take several lines, of which the first is kept.
+//!
+//! What differs from the native format:
 //! - **Independent keys.** Jepsen's `independent` puts the key into the value, `[k v]`, and a cas may be `[k old new]`.
 //!   [How operations begin](super::tuples) says whether a file does so; where nothing does, a vector of two is a tuple. A `:key`
 //!   of its own names the key too.
@@ -22,6 +24,7 @@ use crate::history::Value;
 use super::builder::Ends;
 use super::edn::{self, Data, Node};
 use super::event::{Event, Kind, Name, Part, Wrong};
+use super::ignored::IgnoredFields;
 use super::json::VALUES;
 use super::native::unknown_kind;
 use super::timeline::Timeline;
@@ -44,6 +47,9 @@ type Fields<'n, 'a> = [Option<&'n Node<'a>>; FIELDS.len()];
 pub(super) struct Reader {
     timeline: Timeline,
     tuples: Tuples,
+    ignored: IgnoredFields,
+    /// Whether the last row had an error, which the next lines may continue.
+    is_in_error: bool,
 }
 
 impl Reader {
@@ -51,11 +57,21 @@ impl Reader {
         Self {
             timeline: Timeline::new(hints.add, Ends::SayAnything),
             tuples: Tuples::new("`[key value]`"),
+            ignored: IgnoredFields::default(),
+            is_in_error: false,
         }
     }
 
-    /// Takes an operation, or a row.
+    /// Takes an operation, a row, or a further line of a row's error.
     pub(super) fn take(&mut self, text: &str, origin: Origin) -> Result<(), Box<Mistake>> {
+        if self.is_in_error && !resembles_operation(text) {
+            return Ok(());
+        }
+        self.is_in_error = has_error(text);
+        self.take_operation(text, origin)
+    }
+
+    fn take_operation(&mut self, text: &str, origin: Origin) -> Result<(), Box<Mistake>> {
         let wrong = |problem| Mistake::new(problem, text, origin);
         if !text.trim_start().starts_with(['{', '#']) {
             let (nodes, error) = row(text).map_err(wrong)?;
@@ -98,6 +114,13 @@ impl Reader {
             self.take_fault(fields, text, origin.line);
             return Ok(());
         }
+        for (key, _) in pairs {
+            if let Data::Keyword(name) = key.data
+                && !FIELDS.iter().any(|field| field[1..] == *name)
+            {
+                self.ignored.note(":", name, origin.line);
+            }
+        }
         let mut event = self.event(fields).map_err(mistake)?;
         // A set is no tuple.
         let is_list = fields[3].is_some_and(|value| matches!(value.data, Data::List(_)));
@@ -117,7 +140,7 @@ impl Reader {
     /// It is known whether values hold keys: what was held is read.
     fn settle(&mut self, are_tuples: bool, line: usize) -> Result<(), Box<Mistake>> {
         for (text, origin) in self.tuples.settle(are_tuples, line) {
-            self.take(&text, origin)?;
+            self.take_operation(&text, origin)?;
         }
         Ok(())
     }
@@ -139,7 +162,7 @@ impl Reader {
             null_read_says_nothing: true,
             ..Conventions::default()
         };
-        Ok(builder.into_imported(Format::Jepsen, conventions))
+        Ok(builder.into_imported(Format::Jepsen, conventions, self.ignored))
     }
 
     fn take_fault(&mut self, fields: &Fields<'_, '_>, text: &str, line: usize) {
@@ -260,6 +283,27 @@ fn fields_of<'n, 'a>(pairs: &'n [(Node<'a>, Node<'a>)]) -> Result<Fields<'n, 'a>
         }
     }
     Ok(fields)
+}
+
+/// Whether a line after an error is the next operation. A damaged row counts, so that it is reported and not skipped.
+fn resembles_operation(text: &str) -> bool {
+    let is_operation = |node: Node<'_>| match &node.data {
+        Data::Map(pairs) => fields_of(pairs).is_ok_and(|it| it[..2].iter().all(Option::is_some)),
+        _ => false,
+    };
+    detect::resembles_row(text)
+        || detect::holds_row(text)
+        || edn::parse(text).is_ok_and(is_operation)
+}
+
+/// Whether a line is a row with an error. If the error begins with a line break, the row ends with a tab.
+fn has_error(text: &str) -> bool {
+    detect::resembles_row(text)
+        && matches!(
+            text.split_ascii_whitespace().nth(1),
+            Some(":fail" | ":info")
+        )
+        && (text.ends_with('\t') || row(text).is_ok_and(|(_, error)| error.is_some()))
 }
 
 /// The fields of a row, and its error, which may be any text.

@@ -15,6 +15,7 @@
 //!   an outcome that nobody knows, a function that no model knows, a value of the wrong shape, a file that ends half-way:
 //!   each is a [`Diagnostic`] with line, column and what was expected, and never a verdict. Only the first mistake is told:
 //!   what follows a missing line is mostly its echo.
+//! - **Unknown fields are skipped and remembered**, so that `check` can name them beside a violation.
 //! - **Unknown outcomes stay possible.** What never ends stays open in the history.
 //! - **Order is that of the lines**, as long as their times agree. [Else](timeline) events are sorted by time.
 //! - **Keys may stand in values**, as in Jepsen's independent tests. [How operations begin](tuples) says whether they do.
@@ -30,6 +31,7 @@ mod event;
 mod finals;
 mod forms;
 mod functions;
+mod ignored;
 mod jepsen;
 pub(crate) mod json;
 mod lines;
@@ -51,10 +53,12 @@ use crate::file::diagnostic::{Origin, Problem};
 use crate::history::{Function, History, Place, Value};
 
 pub use finals::read_finals;
+pub(crate) use ignored::IgnoredField;
 pub use json::read_value;
 
 use detect::{Cut, End, Shape};
 use forms::{Dialect, Forms};
+use ignored::IgnoredFields;
 use lines::Lines;
 
 /// The version of the native format that this program reads.
@@ -134,6 +138,7 @@ pub struct Imported {
     pub faults: Vec<FaultMark>,
     lines: Vec<u64>,
     conventions: Conventions,
+    ignored: IgnoredFields,
 }
 
 /// What answers mean in a file, where that depends on who wrote it.
@@ -157,6 +162,11 @@ impl Imported {
     /// The line of each event, by its place.
     pub fn lines(&self) -> &[u64] {
         &self.lines
+    }
+
+    /// The fields of clients' events that were not read, in the order of their first appearance.
+    pub(crate) fn ignored_fields(&self) -> &[IgnoredField] {
+        &self.ignored.0
     }
 
     /// What a read says that returned nothing, by the rules of whoever wrote the file. In Jepsen's histories it says nothing at

@@ -6,8 +6,8 @@
 //! {"process":0,"type":"ok","f":"write","key":"x","value":1,"time":2500000,"node":"n1"}
 //! ```
 //!
-//! The header is optional; with `events` it shows whether the file is whole. Fields that the format does not have are
-//! other programs' affair, unless one is a slip of the finger away from a field that the event lacks.
+//! The header is optional; with `events` it shows whether the file is whole, and with `sets` how the store merges sets. Fields that
+//! the format does not have are ignored, unless one looks like a misspelling of a field that the event lacks.
 //!
 //! Events may also stand in a JSON list, or go over several lines. Values may [hold keys](super::tuples), as where a history of
 //! Jepsen's was turned into JSON; where a file leaves that open, it is refused.
@@ -20,10 +20,11 @@ use serde::de::{Deserialize, Deserializer, Error, IgnoredAny, MapAccess, Visitor
 
 use crate::file::diagnostic::{Origin, Problem};
 use crate::file::{alternatives, nearest, quoted};
-use crate::history::Value;
+use crate::history::{SetMerge, Value};
 
 use super::builder::Ends;
 use super::event::{Event, Kind, Name, Part, Wrong};
+use super::ignored::IgnoredFields;
 use super::json::{Json, Text, VALUES, find_field, syntax_problem};
 use super::timeline::Timeline;
 use super::tuples::{Sign, Tuples, sign};
@@ -48,6 +49,7 @@ struct Line<'a> {
     fields: [Option<Json<'a>>; FIELDS.len()],
     schema: Option<Json<'a>>,
     events: Option<Json<'a>>,
+    sets: Option<Json<'a>>,
     strangers: Vec<Cow<'a, str>>,
 }
 
@@ -60,6 +62,8 @@ pub(super) struct Reader {
     promised: Option<u64>,
     begun: bool,
     harmless: BTreeSet<String>,
+    ignored: IgnoredFields,
+    set_merge: Option<SetMerge>,
 }
 
 impl Reader {
@@ -70,6 +74,8 @@ impl Reader {
             promised: None,
             begun: false,
             harmless: BTreeSet::new(),
+            ignored: IgnoredFields::default(),
+            set_merge: None,
         }
     }
 
@@ -90,6 +96,9 @@ impl Reader {
                 return Ok(());
             }
             return self.take_fault(&line, origin.line).map_err(mistake);
+        }
+        for name in &line.strangers {
+            self.ignored.note("", name, origin.line);
         }
         let mut event = event(&mut line).map_err(mistake)?;
         let list = event.value.as_ref().and_then(Value::as_list);
@@ -142,7 +151,9 @@ impl Reader {
         if found == 0 {
             return Err(Mistake::new(detect::empty(), "", end));
         }
-        Ok(builder.into_imported(Format::Native, conventions))
+        let mut imported = builder.into_imported(Format::Native, conventions, self.ignored);
+        imported.history = imported.history.with_set_merge(self.set_merge);
+        Ok(imported)
     }
 
     fn take_header(&mut self, line: &Line<'_>, text: &str) -> Result<(), Problem> {
@@ -173,6 +184,15 @@ impl Reader {
                 return Err(wrong("events", message).expected("a whole number"));
             }
         };
+        // Other programs' headers may have a `sets` that is no name.
+        if let Some(Json::Text(name)) = &line.sets {
+            let rules = || SetMerge::ALL.iter().copied();
+            let rule = rules().find(|rule| rule.name() == name).ok_or_else(|| {
+                wrong("sets", format!("there is no merge rule {}", quoted(name)))
+                    .expected(alternatives(rules().map(SetMerge::name)))
+            })?;
+            self.set_merge = Some(rule);
+        }
         Ok(())
     }
 
@@ -410,6 +430,7 @@ impl<'de: 'a, 'a> Deserialize<'de> for Line<'a> {
                         Some(field) => &mut line.fields[field],
                         None if name == "schema" => &mut line.schema,
                         None if name == "events" => &mut line.events,
+                        None if name == "sets" => &mut line.sets,
                         None => {
                             map.next_value::<IgnoredAny>()?;
                             line.strangers.push(name);

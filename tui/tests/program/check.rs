@@ -68,7 +68,7 @@ fn a_violation_ends_with_1_and_names_the_lines_that_prove_it() {
     assert_eq!(told.status.code(), Some(1));
     let told = text(&told.stdout);
     assert!(
-        told.contains("linearizable: falls at line 6") && told.contains("process 1 reads x"),
+        told.contains("linearizable: violated at line 6") && told.contains("process 1 reads x"),
         "{told}"
     );
 }
@@ -266,7 +266,7 @@ fn the_ladder_tells_of_each_guarantee_and_of_the_lattice() {
             .find(|line| line.split_whitespace().next() == Some(name));
         let word = match rung["verdict"].as_str() {
             Some("holds") => "holds",
-            Some("violated") => "falls at line",
+            Some("violated") => "violated at line",
             _ => "undecided",
         };
         assert!(

@@ -1,6 +1,7 @@
 //! Answers, for people and for programs.
 
 mod formats;
+mod hints;
 
 use super::*;
 use crate::checkers::{InitialState, Terms};
@@ -70,7 +71,7 @@ fn a_violation_names_its_lines_and_its_culprit() {
     );
     let text = answer.to_text();
     assert!(
-        text.contains("monotonic-reads-in-real-time: falls at line 8"),
+        text.contains("monotonic-reads-in-real-time: violated at line 8"),
         "{text}"
     );
     assert!(
@@ -120,7 +121,7 @@ fn a_ladder_falls_if_anything_in_it_does() {
         "nobody looked at the replicas"
     );
     let text = answer.to_text();
-    assert!(text.contains("falls at line 8"), "{text}");
+    assert!(text.contains("violated at line 8"), "{text}");
 }
 
 #[test]
@@ -373,12 +374,12 @@ fn a_lock_has_one_holder_who_alone_releases_it() {
     let (found, text) = verdict(&[(0, "acquire"), (1, "acquire")]);
     assert_eq!(found, Verdict::Violated);
     assert!(
-        text.contains("process 0 held it from line 2 on, and had not released it"),
+        text.contains("process 0 had held the lock since line 2"),
         "{text}"
     );
     let (found, text) = verdict(&[(0, "acquire"), (1, "release")]);
     assert_eq!(found, Verdict::Violated);
-    assert!(text.contains("they did not hold it"), "{text}");
+    assert!(text.contains("the session did not hold the lock"), "{text}");
     let in_turn = [
         (0, "acquire"),
         (0, "release"),
@@ -440,7 +441,7 @@ fn long_values_are_cut_around_the_place_where_they_differ() {
     let text = answer(&texts, None, "linearizable").to_text();
     assert!(text.contains("gets \"…event-05 up\""), "{text}");
     assert!(
-        text.contains("could have returned \"…event-05 left\""),
+        text.contains("should have returned \"…event-05 left\""),
         "{text}"
     );
 

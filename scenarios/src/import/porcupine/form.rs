@@ -8,6 +8,7 @@ use crate::file::{nearest, quoted};
 use crate::history::Value;
 use crate::import::event::{Kind, Name, Part};
 use crate::import::functions;
+use crate::import::ignored::IgnoredFields;
 use crate::import::json::{Json, VALUES, find_field};
 
 use super::{Operation, Output};
@@ -15,10 +16,16 @@ use super::{Operation, Output};
 /// The fields of an operation.
 const FIELDS: [&str; 5] = ["client", "input", "output", "call", "return"];
 
+/// The fields that are read in an input, and in an output. An error may also stand beside the output.
+const INPUT_FIELDS: [&str; 6] = ["op", "f", "key", "value", "expected", "new"];
+const OUTPUT_FIELDS: [&str; 5] = ["value", "exists", "unknown", "err", "error"];
+const ERROR_FIELDS: [&str; 2] = ["err", "error"];
+
 /// The name as it is compared.
 fn plain(name: &str) -> String {
     match name.to_ascii_lowercase().replace('_', "").as_str() {
         "clientid" => "client".to_owned(),
+        "found" => "exists".to_owned(),
         other => other.to_owned(),
     }
 }
@@ -59,6 +66,33 @@ impl Form<'_> {
             returns,
             origin,
         })
+    }
+
+    /// Notes the fields that [`Self::operation`] does not read, unless they are null.
+    pub(super) fn note_ignored(&self, function: &str, line: usize, ignored: &mut IgnoredFields) {
+        for (given, value) in self.object.iter().filter(|(_, it)| *it != Json::Null) {
+            let name = plain(given);
+            let (known, fields): (&[&str], _) = match (name.as_str(), value) {
+                ("input", Json::Object(fields)) => (&INPUT_FIELDS, fields),
+                ("output", Json::Object(fields)) => (&OUTPUT_FIELDS, fields),
+                (name, _) => {
+                    if !FIELDS.contains(&name) && !ERROR_FIELDS.contains(&name) {
+                        ignored.note("", given, line);
+                    }
+                    continue;
+                }
+            };
+            for (inner, value) in fields.iter().filter(|(_, it)| *it != Json::Null) {
+                let is_read = match plain(inner).as_str() {
+                    // Other functions are taken to succeed.
+                    "ok" => function == "cas" || *value == Json::Bool(true),
+                    name => known.contains(&name),
+                };
+                if !is_read {
+                    ignored.note(&format!("{given}."), inner, line);
+                }
+            }
+        }
     }
 
     fn field(&self, name: &str) -> Option<&Json<'_>> {
@@ -219,6 +253,12 @@ impl Form<'_> {
             "read" | "get" | "dequeue" | "contains" => {
                 let exists = inner("exists");
                 let returned = match (output, inner("value")) {
+                    (_, Some(Json::Bool(is_member))) if function == "contains" => {
+                        Some(Value::Bool(*is_member))
+                    }
+                    _ if function == "contains" && exists.is_some() => {
+                        Some(Value::Bool(exists == Some(&Json::Bool(true))))
+                    }
                     _ if exists == Some(&Json::Bool(false)) => None,
                     (Json::Object(_), None) => {
                         let problem = self.wrong(

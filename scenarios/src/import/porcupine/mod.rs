@@ -5,6 +5,7 @@
 //!   `value: [expected, new]`, or `expected` and `new`. A function without anything else may stand alone: `"read"`.
 //! - `output` is what was returned, alone or under `value`; for a cas a truth, alone or under `ok`; for other updates it is
 //!   not looked at. `{"unknown": true}` says that nobody knows, and so does an `err` or `error` that is neither empty nor OK.
+//!   A read with `exists` or `found` set to false returned nothing, whatever its `value`.
 //! - `call` and `return` are numbers, in nanoseconds if they are to mean something. Without a `return` it never returned.
 //! - Names are those of Porcupine's struct too (`ClientId`, `Input`, …): case and `_` do not count.
 //!
@@ -27,6 +28,7 @@ use crate::history::Value;
 
 use super::builder::{Builder, Ends};
 use super::event::{Event, Kind, Name};
+use super::ignored::IgnoredFields;
 use super::json::Json;
 use super::timeline::rank;
 use super::{Conventions, Format, Hints, Imported, Mistake, detect};
@@ -71,6 +73,7 @@ impl Output {
 pub(super) struct Reader {
     hints: Hints,
     operations: Vec<Operation>,
+    ignored: IgnoredFields,
 }
 
 /// An end of an operation, in its place: time, then rank at that instant.
@@ -94,6 +97,7 @@ impl Reader {
         Self {
             hints,
             operations: Vec::new(),
+            ignored: IgnoredFields::default(),
         }
     }
 
@@ -103,7 +107,9 @@ impl Reader {
                 Problem::new(0..text.len(), "this is not an operation").expected("an object")
             );
         };
-        let operation = Form { text, object }.operation(origin)?;
+        let form = Form { text, object };
+        let operation = form.operation(origin)?;
+        form.note_ignored(&operation.function, origin.line, &mut self.ignored);
         self.operations.push(operation);
         Ok(())
     }
@@ -165,7 +171,7 @@ impl Reader {
                 builder.note_mismatch(id);
             }
         }
-        Ok(builder.into_imported(Format::Porcupine, conventions))
+        Ok(builder.into_imported(Format::Porcupine, conventions, self.ignored))
     }
 
     /// Whether the file tells of absent keys by the empty text. Texts that grow begin with it anyway.

@@ -23,7 +23,7 @@ fn operations_are_read_with_the_nemesis_beside_them() {
             "5: process 0 ends info [\"timeout\", \"5 s\"] at 20",
             "6: process 1 ends ok None at 21",
             "7: process 2  ProcessId(2) CompareAndSet { expected: None, new: Int(4) } at 30",
-            "8: process 2 ends fail it failed at 31",
+            "8: process 2 ends fail no reason given at 31",
         ]
     );
     assert_eq!(read.faults[0].what, "start-partition {\"n1\" #{\"n2\"}}");
@@ -43,7 +43,7 @@ fn independent_tuples_are_keys_and_values() {
             "1: process 0 x ProcessId(0) Read at 1000000",
             "2: process 1 y ProcessId(1) CompareAndSet { expected: Some(Int(1)), new: Int(2) } at 2000000",
             "3: process 0 ends ok Some(List([Int(1), Int(3)])) at 3000000",
-            "4: process 1 ends info nobody knows at 4000000",
+            "4: process 1 ends info no reason given at 4000000",
             "5: process 2 x ProcessId(2) Append(List([Int(1), Int(2)])) at 5000000",
         ]
     );

@@ -44,7 +44,7 @@ fn inputs_and_outputs_have_a_few_shapes() {
             "3: process 0 ends fail it held something else at 9",
             "4: process 0 ends ok None at 11",
             "5: process 0 ends ok Some(Int(7)) at 13",
-            "6: process 0 ends info nobody knows at 15",
+            "6: process 0 ends info no reason given at 15",
         ]
     );
 }
