@@ -362,7 +362,9 @@ fn reports_are_made_of_facts_and_not_of_runs() {
     for source in &reports {
         let views = source.names_of("crate::view");
         let is_of_sections = source.path.ends_with("/sections.rs");
-        let only_sections = views.iter().all(|it| it == "SectionView");
+        let only_sections = views
+            .iter()
+            .all(|it| it == "SectionView" || it == "ProtocolSection");
         assert!(
             is_of_sections || only_sections,
             "{}: {views:?}",

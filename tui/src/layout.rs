@@ -222,7 +222,12 @@ fn choose_rows(model: &Model, lab: &Lab, guest: Option<PanelId>, body: Rect) -> 
         lines + first.min(body.height - 3) <= body.height
     };
     let mut panels: Vec<PanelId> = guest.into_iter().collect();
-    for &panel in wanted {
+    // A lone leader's lag chart is empty.
+    let is_empty = |panel| panel == Lag && lab.has_followers() && lab.view.lag.is_empty();
+    for &panel in wanted
+        .iter()
+        .filter(|it| chosen.is_some() || !is_empty(**it))
+    {
         panels.push(available(panel, lab));
         if !fits(&group(&panels, leading, is_wide)) {
             panels.pop();

@@ -66,7 +66,7 @@ pub use window::{Around, DrawError, Frame, choose};
 
 use self::scale::Scale;
 use crate::session::Session;
-use crate::view::{AnomalyView, View, Window};
+use crate::view::{AnomalyView, SectionKind, View, Window};
 
 /// A window, and the guarantee whose fall the picture tells of.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -117,6 +117,7 @@ pub fn picture_of_run(session: &dyn Session, frame: Frame) -> Result<Picture, Dr
         _ => Scale::fitted(&scene),
     };
     let mut sections = session.protocol_sections(None);
-    sections.retain(|it| it.is_history && it.is_reported);
+    sections
+        .retain(|it| it.is_history && it.is_reported && !matches!(it.kind, SectionKind::Chart(_)));
     Ok(picture::draw(&scene, scale, &sections))
 }

@@ -93,7 +93,7 @@ pub(super) fn draw(scene: &Scene, scale: Scale, sections: &[ProtocolSection]) ->
             drawing.message(message);
         }
     }
-    drawing.notes();
+    drawing.notes(sections.is_empty());
     drawing.operations();
     drawing.anomalies();
     drawing.place_labels();
@@ -451,7 +451,8 @@ impl Drawing<'_> {
         }
     }
 
-    fn notes(&mut self) {
+    /// A long note gets no label if a table below the picture says the same more clearly.
+    fn notes(&mut self, labels_long_notes: bool) {
         for note in &self.scene.notes {
             let at = self.places.at(note.lane, note.at);
             let corner = |x: f64, y: f64| Point {
@@ -473,6 +474,9 @@ impl Drawing<'_> {
             self.canvas
                 .group(&words, |canvas| canvas.polygon("note", &points));
             let long = width(&note.text, SMALL_SIZE);
+            if long > WIDE / 4.0 && !labels_long_notes {
+                continue;
+            }
             let x = (at.x + 4.0).min(self.places.right - long);
             self.labels.push(Label {
                 rank: 7,

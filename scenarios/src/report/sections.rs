@@ -78,25 +78,20 @@ pub(super) fn tables(sections: &[ProtocolSection]) -> Vec<TableJson<'_>> {
     tables.collect()
 }
 
-/// The sections for people, each in about `lines_max` lines.
+/// The sections for people, each in about `lines_max` lines, or half as many again for a table, whose rows wrap.
 pub(super) fn render(out: &mut Page, sections: &[ProtocolSection], lines_max: usize) {
     for section in sections {
         if let SectionKind::Chart(view) = &section.kind {
-            chart(out, view);
+            chart(out, section, view);
             out.truncate_part(lines_max);
         } else if let Some(view) = section.to_table() {
-            table(out, section, &view, lines_max);
+            table(out, section, &view, lines_max.saturating_add(lines_max / 2));
         }
     }
 }
 
 fn table(out: &mut Page, section: &ProtocolSection, view: &TableView, lines_max: usize) {
-    let when = if section.is_history {
-        ""
-    } else {
-        " in the end"
-    };
-    out.section(&shorten(&format!("{}{when}", section.title), COLUMNS));
+    out.section(&shorten(&heading(section), COLUMNS));
     out.paragraph("", &section.summary.replace(" · ", "; "));
     out.line("");
     let table = view.lines(out.columns(), lines_max, &width);
@@ -116,10 +111,19 @@ fn table(out: &mut Page, section: &ProtocolSection, view: &TableView, lines_max:
     }
 }
 
-fn chart(out: &mut Page, view: &SectionView) {
+fn heading(section: &ProtocolSection) -> String {
+    let when = if section.is_history {
+        ""
+    } else {
+        " in the end"
+    };
+    format!("{}{when}", section.title)
+}
+
+fn chart(out: &mut Page, section: &ProtocolSection, view: &SectionView) {
     let title = match view.aside.is_empty() {
-        true => format!("{} in the end", view.title),
-        false => format!("{} in the end: {}", view.title, view.aside),
+        true => heading(section),
+        false => format!("{}: {}", heading(section), view.aside),
     };
     out.section(&shorten(&title, COLUMNS));
     let names = view.bars.rows.iter().map(|row| width(&row.name));

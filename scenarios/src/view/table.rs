@@ -71,16 +71,16 @@ pub struct TableCell {
     pub tone: Tone,
 }
 
-/// The kind of news that a text gives.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize)]
+/// The kind of news that a text gives. A greater one deserves more attention.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
 pub enum Tone {
+    /// Of little importance.
+    Quiet,
     /// Neither good nor bad.
     #[default]
     Plain,
-    /// Of little importance.
-    Quiet,
     /// As it should be.
     Good,
     /// Unusual, or not decided yet.

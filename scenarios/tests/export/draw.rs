@@ -428,3 +428,40 @@ fn timelines_of_runs_show_the_culprit_and_the_faults() {
     let wanted = found + 1;
     assert_eq!(error, Err(DrawError::NoSuchAnomaly { wanted, found }));
 }
+
+#[test]
+fn long_waits_are_shortened_so_that_messages_slant() {
+    let session = finished("ddia/5-10", 1);
+    let steepest = |frame| {
+        let picture = drawn(&*session, frame);
+        let document = Document::parse(&picture).expect("XML");
+        let widths = of_class(&document, "message").filter_map(|line| {
+            let numbers = line.attribute("d")?.split(['M', 'L', ' ', ',']);
+            let numbers: Vec<f64> = numbers.filter_map(|it| it.parse().ok()).collect();
+            Some(numbers[2] - numbers[0])
+        });
+        // The arms of a cross are 10 wide.
+        widths.fold(f64::MAX, f64::min)
+    };
+    assert!(steepest(Frame::Telling) >= 9.0);
+    assert!(
+        steepest(between(0, 2_000)) < 1.0,
+        "given times are to scale"
+    );
+}
+
+#[test]
+fn a_loss_is_labelled_where_it_happened_and_the_quorums_follow_the_diagram() {
+    let picture = drawn(&*finished("ddia/5-10", 1), Frame::Telling);
+    let document = Document::parse(&picture).expect("XML");
+    let y = |words: &str| {
+        let mut nodes = document.descendants();
+        let text = nodes.find(|it| it.has_tag_name("text") && it.text() == Some(words));
+        let y = text.and_then(|it| it.attribute("y")?.parse::<f64>().ok());
+        y.unwrap_or_else(|| panic!("no {words} in {picture}"))
+    };
+    let label = y("store lost: receiver down");
+    assert!((label - y("replica-3")).abs() < (label - y("replica-2")).abs());
+    assert!(y("✓ \"me-old.jpg\", stale → repaired") > y("Quorums"));
+    stays_inside(&document);
+}

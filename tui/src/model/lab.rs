@@ -252,7 +252,8 @@ impl Lab {
     /// Whether any replica follows another, so that there are logs and lag to look at.
     pub fn has_followers(&self) -> bool {
         let replicas = self.view.nodes.iter().filter(|node| node.is_replica);
-        !self.view.lag.is_empty() || replicas.count() < 2
+        let is_lone_leader = replicas.count() < 2 && self.view.nodes[0].role != "replica";
+        !self.view.lag.is_empty() || is_lone_leader
     }
 
     /// A node's name.

@@ -210,7 +210,7 @@ fn chart_lines(model: &Model, section: &SectionView, width: usize) -> Vec<Line<'
     let note = note.min(room / 2);
     let columns = section.columns(room.saturating_sub(note + 2));
 
-    let mut lines = axis(model, section, columns, name);
+    let mut lines = axis(model, section, columns, name, width);
     lines.extend(
         section
             .bars
@@ -233,7 +233,13 @@ fn chart_lines(model: &Model, section: &SectionView, width: usize) -> Vec<Line<'
 }
 
 /// The number of the first place, where places are counted, and the marks, a line each where they would meet.
-fn axis(model: &Model, section: &SectionView, columns: Columns, name: usize) -> Vec<Line<'static>> {
+fn axis(
+    model: &Model,
+    section: &SectionView,
+    columns: Columns,
+    name: usize,
+    width: usize,
+) -> Vec<Line<'static>> {
     let first = match (&section.places, columns.first()) {
         (PlacesView::Counted { name }, Some(first)) => format!("from {name} {first}"),
         _ => String::new(),
@@ -243,6 +249,12 @@ fn axis(model: &Model, section: &SectionView, columns: Columns, name: usize) -> 
         let Some(column) = columns.at(mark.at) else {
             continue;
         };
+        // Words that do not fit after their mark stand before it.
+        let length = text::width(&mark.words) + 1;
+        let (column, words) = match column.checked_sub(length) {
+            Some(start) if name + column + length >= width => (start, format!("{} ▼", mark.words)),
+            _ => (column, format!("▼ {}", mark.words)),
+        };
         let last = lines.last_mut().expect("there is a line");
         let taken = text::width(last);
         match taken <= name + column {
@@ -250,7 +262,7 @@ fn axis(model: &Model, section: &SectionView, columns: Columns, name: usize) -> 
             false => lines.push(" ".repeat(name + column)),
         }
         let last = lines.last_mut().expect("there is a line");
-        last.push_str(&format!("▼ {}", mark.words));
+        last.push_str(&words);
     }
     lines.retain(|line| !line.trim().is_empty());
     let line = |line| Line::styled(line, model.theme.style(Tint::Dim));

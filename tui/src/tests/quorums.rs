@@ -3,11 +3,49 @@
 use super::{Driven, LARGE, SMALL};
 
 #[test]
-fn quorums_take_the_place_of_the_lag_where_nobody_follows() {
-    for (name, size, keys) in [("quorums_large", LARGE, ""), ("quorums_small", SMALL, "2")] {
-        let shown = Driven::at("ddia/5-10", 950, size).type_keys(keys).screen();
-        assert!(shown.contains("9 Quorums"), "{shown}");
-        assert!(shown.contains("read picture/1234: two"), "{shown}");
-        insta::assert_snapshot!(name, shown);
+fn the_default_screen_shows_the_quorum_table() {
+    for (name, size) in [("quorums_large", LARGE), ("quorums_small", SMALL)] {
+        let mut driven = Driven::at("ddia/5-10", 950, size);
+        driven
+            .shows("n=3")
+            .shows("w=2")
+            .shows("r=2")
+            .shows("→ repaired");
+        insta::assert_snapshot!(name, driven.screen());
     }
+}
+
+#[test]
+fn a_small_default_screen_shows_lag_if_there_are_followers() {
+    Driven::new("ddia/5-3", SMALL).shows("2 Lag ·");
+    Driven::at("ddia/5-13", 90, SMALL)
+        .shows("remains as a sibling")
+        .hides("No followers");
+}
+
+#[test]
+fn without_an_anomaly_n_stops_at_stale_answers_repairs_and_missed_quorums() {
+    let mut driven = Driven::new("ddia/5-10", LARGE);
+    driven
+        .type_keys("n")
+        .shows("stale answer: replica-3 answered");
+    driven.shows("replica \"me-ol").hides("→ repaired");
+    driven
+        .type_keys("n")
+        .shows("repair: replica-3 received")
+        .shows("→ repaired");
+    driven.type_keys("n").shows("This run has no anomalies");
+    driven
+        .type_keys("N")
+        .shows("stale answer: replica-3 answered");
+    Driven::new("quorum/failed-write", LARGE)
+        .type_keys("n")
+        .shows("failed request: ");
+}
+
+#[test]
+fn the_diagram_of_an_anomaly_shows_the_writes_that_its_reads_returned() {
+    Driven::new("ddia/9-6", LARGE)
+        .type_keys("n")
+        .shows("write x = 1");
 }

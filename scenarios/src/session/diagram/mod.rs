@@ -29,7 +29,7 @@ use super::logs;
 use super::plan::Plan;
 use super::protocol::Hosted;
 use crate::file::model::Arrivals;
-use crate::history::{History, Operation, OperationId};
+use crate::history::{self, History, Operation, OperationId};
 use crate::view::{DiagramQuery, DiagramView, PoolView, ReignView};
 
 /// The messages of at most this many operations of a witness are stressed, the latest.
@@ -155,10 +155,23 @@ impl Source<'_> {
     /// The operations in focus that have begun, the paths to their answers, and the other messages that they caused.
     fn witness(&self, query: &DiagramQuery) -> Story {
         let ids = query.focus.iter().flat_map(|it| &it.operations);
-        let operations: Vec<&Operation> = ids
+        let mut operations: Vec<&Operation> = ids
             .filter(|id| id.index() < self.history.operation_count())
             .map(|id| self.history.operation(*id))
             .collect();
+        // A proof can do without the write whose value a read returned. A reader cannot.
+        let sources = operations
+            .iter()
+            .filter_map(|it| match self.history.source(it.id)? {
+                history::Source::Write(write) => Some(self.history.operation(write)),
+                _ => None,
+            });
+        let sources: Vec<&Operation> = sources.collect();
+        for write in sources {
+            if operations.iter().all(|it| it.id != write.id) {
+                operations.insert(0, write);
+            }
+        }
         let mut story = Story::default();
         let traced = operations.iter().rev().take(TRACED_OPERATIONS_MAX);
         for operation in traced.clone() {

@@ -48,7 +48,11 @@ pub(super) fn sections<P: Hosted>(
     for chart in by_node::sections(plan, core, cache) {
         match sections.iter_mut().find(|it| it.title == chart.title) {
             Some(same) => same.is_reported |= chart.is_reported,
-            None => sections.push(chart.into()),
+            // Facts without rows are about past events, such as stale reads.
+            None => sections.push(ProtocolSection {
+                is_history: chart.bars.rows.is_empty(),
+                ..chart.into()
+            }),
         }
     }
     sections

@@ -30,7 +30,7 @@ const RECENT_EVENTS: u32 = 4_096;
 const VALUE_CHARS_MAX: usize = 300;
 
 /// A longer value is shown once in its row.
-const REPEATED_CHARS_MAX: usize = 30;
+const REPEATED_CHARS_MAX: usize = 24;
 
 /// A write of a whole value, or a deletion.
 pub(crate) struct Write {
@@ -276,9 +276,10 @@ fn graph(
     let title = format!("Writes of {}", words::plain(key, words::VALUE_CHARS_MAX));
     (writes.len() > 1).then(|| ProtocolSection {
         notes: vec![
-            "● stored ○ no longer stored".to_owned(),
+            "● stored, ○ no longer stored".to_owned(),
             "a line leads down to each write that was based on it".to_owned(),
         ],
+        is_history: true,
         is_reported: siblings > 1,
         ..ProtocolSection::new(title, summary.join(", "), SectionKind::Graph(graph))
     })

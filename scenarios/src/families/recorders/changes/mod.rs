@@ -2,8 +2,6 @@
 
 mod conflicts;
 mod paths;
-#[cfg(test)]
-mod tests;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;

@@ -124,7 +124,7 @@ pub(super) fn section(
 ) -> ProtocolSection {
     let count = state.scenario.replicas.len();
     let named = if count > REPLICA_COLUMNS_MAX {
-        REPLICA_COLUMNS_MAX - 2
+        REPLICA_COLUMNS_MAX - 1
     } else {
         count
     };

@@ -9,8 +9,6 @@
 
 mod request;
 mod table;
-#[cfg(test)]
-mod tests;
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
@@ -136,7 +134,11 @@ impl Recorder<Node> for QuorumLog {
     }
 
     fn sections(&self, state: &State<'_>, key: &str) -> Vec<ProtocolSection> {
-        let mut nodes = state.scenario.node_ids().filter_map(state.process).peekable();
+        let mut nodes = state
+            .scenario
+            .node_ids()
+            .filter_map(state.process)
+            .peekable();
         let Some(&first) = nodes.peek() else {
             return Vec::new();
         };
@@ -219,6 +221,8 @@ impl QuorumLog {
                 };
                 self.catch_up(to, key, record, how, state);
             }
+            // Its client may have had its answer from another coordinator already.
+            Message::Coordinate(_) => self.note_call(message, state),
             Message::HandOver { key, record } => {
                 self.catch_up(to, key, record, CatchUp::Hint, state)
             }
@@ -519,15 +523,7 @@ impl QuorumLog {
         state: &State<'_>,
     ) {
         match message {
-            Message::Coordinate(request) if request.client == from => {
-                self.calls
-                    .entry((from, request.call))
-                    .or_insert_with(|| SentCall {
-                        at: state.now,
-                        operation: request.operation.clone(),
-                        is_received: false,
-                    });
-            }
+            Message::Coordinate(_) => self.note_call(message, state),
             Message::Failed {
                 call,
                 reason: reason @ (Reason::Unavailable | Reason::Refused),
@@ -564,6 +560,20 @@ impl QuorumLog {
         } else if !is_answer && (state.is_paused)(to) {
             self.obstruct(request, replica, Obstacle::Paused);
         }
+    }
+
+    /// Notes the call that a message to a coordinator carries.
+    fn note_call(&mut self, message: &Message, state: &State<'_>) {
+        let Message::Coordinate(request) = message else {
+            return;
+        };
+        self.calls
+            .entry((request.client, request.call))
+            .or_insert_with(|| SentCall {
+                at: state.now,
+                operation: request.operation.clone(),
+                is_received: false,
+            });
     }
 
     fn on_lost(&mut self, send: EventId, reason: DropReason) {

@@ -1,4 +1,4 @@
-//! The quorum table: a row for each request, and a column for each replica.
+//! The quorum table: a row for each request, and a column for each replica or, if they are many, for each site.
 //!
 //! ```text
 //!       at  operation on x  replica-1    replica-2  replica-3       result
@@ -148,19 +148,7 @@ fn summary(sizes: &QuorumSizes, state: &State<'_>) -> String {
 }
 
 fn table(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> TableView {
-    let mut replicas: Vec<NodeId> = requests.iter().flat_map(|it| it.replicas.clone()).collect();
-    if replicas.is_empty() {
-        replicas.clone_from(&sizes.replicas);
-    }
-    replicas.sort_unstable();
-    replicas.dedup();
-    let copies = requests
-        .iter()
-        .map(|it| it.replicas.len())
-        .max()
-        .unwrap_or(replicas.len());
-    // In a large cluster each key has other replicas, so the cells name them.
-    let is_by_name = replicas.len() <= REPLICA_COLUMNS_MAX.max(copies);
+    let groups = replica_groups(requests, sizes, state);
     let only_key = requests
         .first()
         .map(|it| &it.key)
@@ -174,19 +162,8 @@ fn table(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> Table
         ("client", ColumnStyle::Optional),
         (&operation, ColumnStyle::Text),
     ]);
-    let titles: Vec<String> = if is_by_name {
-        replicas
-            .iter()
-            .map(|it| replica_title(*it, state))
-            .collect()
-    } else {
-        (1..=copies).map(|it| format!("copy {it}")).collect()
-    };
-    all_columns.extend(
-        titles
-            .into_iter()
-            .map(|it| TableColumn::new(it, ColumnStyle::Text)),
-    );
+    let titles = groups.iter().map(|it| &*it.title);
+    all_columns.extend(titles.map(|it| TableColumn::new(it, ColumnStyle::Text)));
     all_columns.extend(columns(&[
         ("result", ColumnStyle::Text),
         ("coordinator", ColumnStyle::Optional),
@@ -210,20 +187,7 @@ fn table(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> Table
             TableCell::new(state.name(request.caller), Tone::Plain),
             TableCell::new(operation, Tone::Plain),
         ];
-        if is_by_name {
-            cells.extend(replicas.iter().map(|it| replica_cell(request, *it, state)));
-        } else {
-            cells.extend((0..copies).map(|copy| match request.replicas.get(copy) {
-                Some(replica) => {
-                    let cell = replica_cell(request, *replica, state);
-                    TableCell::new(
-                        format!("{}: {}", state.name(*replica), cell.text),
-                        cell.tone,
-                    )
-                }
-                None => TableCell::default(),
-            }));
-        }
+        cells.extend(groups.iter().map(|it| group_cell(request, it, state)));
         cells.push(result_cell(request));
         cells.push(TableCell::new(
             request.coordinator.map_or("", |it| state.name(it)),
@@ -237,15 +201,71 @@ fn table(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> Table
     TableView::new(all_columns, requests.iter().map(row).collect())
 }
 
-/// A replica's name, with its site unless the name says that.
-fn replica_title(replica: NodeId, state: &State<'_>) -> String {
-    let (name, site) = (state.name(replica), state.scenario.site(replica));
-    let has_sites = state.replicas().any(|it| state.scenario.site(it) != site);
-    if has_sites && !name.contains(site) {
-        format!("{name} ({site})")
-    } else {
-        name.to_owned()
+/// The replicas of one column.
+struct Group {
+    title: String,
+    replicas: Vec<NodeId>,
+    /// Whether the title is the name of its only replica.
+    is_replica: bool,
+}
+
+/// A column for each replica of the requests. If they are too many, a column for each site.
+fn replica_groups(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> Vec<Group> {
+    let mut replicas: Vec<NodeId> = requests.iter().flat_map(|it| it.replicas.clone()).collect();
+    if replicas.is_empty() {
+        replicas.clone_from(&sizes.replicas);
     }
+    replicas.sort_unstable();
+    replicas.dedup();
+    let site = |replica: NodeId| state.scenario.site(replica);
+    let has_sites = replicas.iter().any(|it| site(*it) != site(replicas[0]));
+    let is_replica = replicas.len() <= REPLICA_COLUMNS_MAX;
+    let mut groups: Vec<Group> = Vec::new();
+    for replica in replicas {
+        let (name, site) = (state.name(replica), site(replica));
+        let title = match (is_replica, has_sites) {
+            (true, true) if !name.contains(site) => format!("{name} ({site})"),
+            (true, _) => name.to_owned(),
+            (false, true) => format!("replicas in {site}"),
+            (false, false) => "replicas".to_owned(),
+        };
+        match groups.iter_mut().find(|it| it.title == title) {
+            Some(group) => group.replicas.push(replica),
+            None => groups.push(Group {
+                title,
+                replicas: vec![replica],
+                is_replica,
+            }),
+        }
+    }
+    groups
+}
+
+/// The answers of a column's replicas. Those that answered alike are named together.
+fn group_cell(request: &Request, group: &Group, state: &State<'_>) -> TableCell {
+    let mut answers: Vec<(Vec<&str>, TableCell)> = Vec::new();
+    for replica in group
+        .replicas
+        .iter()
+        .filter(|it| request.replicas.contains(it))
+    {
+        let cell = replica_cell(request, *replica, state);
+        match answers.iter_mut().find(|it| it.1 == cell) {
+            Some(same) => same.0.push(state.name(*replica)),
+            None => answers.push((vec![state.name(*replica)], cell)),
+        }
+    }
+    let Some(tone) = answers.iter().map(|it| it.1.tone).max() else {
+        return TableCell::new("–", Tone::Quiet);
+    };
+    let text = |(names, cell): (Vec<&str>, TableCell)| match group.is_replica {
+        true => cell.text,
+        false => format!("{}: {}", names.join(", "), cell.text),
+    };
+    TableCell::new(
+        Vec::from_iter(answers.into_iter().map(text)).join("; "),
+        tone,
+    )
 }
 
 fn record_text(record: &Record) -> String {
@@ -300,9 +320,6 @@ fn operation_text(request: &Request, names_key: bool, state: &State<'_>) -> Stri
 
 /// What a replica answered, what others did in its place, and how it caught up.
 fn replica_cell(request: &Request, replica: NodeId, state: &State<'_>) -> TableCell {
-    if !request.replicas.contains(&replica) {
-        return TableCell::new("–", Tone::Quiet);
-    }
     let own = request.responses.iter().rfind(|it| it.node == replica);
     let mut cell = own.map_or(TableCell::new("not asked", Tone::Quiet), |it| {
         response_cell(request, it)
@@ -312,8 +329,15 @@ fn replica_cell(request: &Request, replica: NodeId, state: &State<'_>) -> TableC
         .iter()
         .filter(|it| it.replica == replica && it.node != replica);
     for stand_in in stand_ins.clone() {
-        let answer = response_cell(request, stand_in).text;
-        cell.text += &format!("; stand-in {} {answer}", state.name(stand_in.node));
+        let name = state.name(stand_in.node);
+        cell.text += &if stand_in.is_counted && !request.is_read {
+            format!("; ✓ stand-in {name}")
+        } else {
+            format!(
+                "; stand-in {name}: {}",
+                response_cell(request, stand_in).text
+            )
+        };
     }
     for hint in request.hints.iter().filter(|it| it.replica == replica) {
         if !hint.is_kept {
@@ -328,6 +352,8 @@ fn replica_cell(request: &Request, replica: NodeId, state: &State<'_>) -> TableC
             CatchUp::ReadRepair if request.is_read => " → repaired".to_owned(),
             // The row of the read shows it.
             CatchUp::ReadRepair => String::new(),
+            CatchUp::Hint if !request.is_read => " → handed over".to_owned(),
+            CatchUp::AntiEntropy if !request.is_read => " → anti-entropy".to_owned(),
             CatchUp::Hint => format!(" → hint handed over at {at}"),
             CatchUp::AntiEntropy => format!(" → anti-entropy at {at}"),
             CatchUp::Write => format!(" → write arrived at {at}"),
