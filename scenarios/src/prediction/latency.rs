@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use seedbed_sim::{Distribution, Shape, Span};
 
+use super::LatencyFile;
 use super::cumulative::three_digits;
-use super::measured;
 use crate::file::{self, Diagnostic, ScenarioErrors};
 use crate::measures::grouped;
 
@@ -59,14 +59,12 @@ impl Latency {
         }
     }
 
-    /// Reads a file of measured latencies: one a line, as a number of milliseconds or a duration
-    /// such as `3.2ms`, or the percentiles that tools of HdrHistogram print, in milliseconds.
-    /// `file` is what messages call it.
+    /// Reads a file of measured latencies as [`LatencyFile::read`] does, and drops the note on how it was interpreted.
     ///
     /// # Errors
     /// The first mistake, with its place.
     pub fn from_file(file: &str, bytes: &[u8]) -> Result<Self, Box<Diagnostic>> {
-        measured::read(file, bytes)
+        LatencyFile::read(file, bytes).map(|read| read.latency)
     }
 }
 

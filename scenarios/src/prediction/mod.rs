@@ -62,7 +62,7 @@ mod text;
 
 pub use experiment::{Batch, Experiment, Measurement, WRITES_MAX};
 pub use latency::{Latencies, Latency};
-pub use measured::MEASURED_BYTES_MAX;
+pub use measured::{LatencyFile, MEASURED_BYTES_MAX};
 pub use quorum::{Quorum, QuorumError, REPLICAS_MAX};
 pub use report::{Level, Percentile, Prediction, Probability, Report, SCHEMA};
 pub use simulation::{Model, Quorums, SAMPLES_MAX, SamplesError, Tally};

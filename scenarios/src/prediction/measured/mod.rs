@@ -1,0 +1,201 @@
+//! Files of measured latencies, as people and their tools write them.
+//!
+//! | format | recognised by | unit |
+//! |---|---|---|
+//! | [percentiles] of HdrHistogram | a line with `Value` and `Percentile` | the heading's, or milliseconds |
+//! | the output of [ping] | a reply with a time | on each line |
+//! | a latency log of [fio] | rows of four or more integers | the heading's, or nanoseconds |
+//! | a list, one latency a line | anything else | on each line, the heading's, or milliseconds |
+//!
+//! [`unit`](mod@unit) finds the unit that a heading names. A note tells the user about every assumption other than milliseconds in a list.
+
+mod fio;
+mod percentiles;
+mod ping;
+mod unit;
+
+use seedbed_sim::{Distribution, Span};
+
+use self::unit::Unit;
+use super::Latency;
+use crate::encoding;
+use crate::file::diagnostic::{Origin, Problem};
+use crate::file::duration::parse_nanos;
+use crate::file::{Diagnostic, quoted};
+
+/// The longest file, in bytes: some ten million latencies.
+pub const MEASURED_BYTES_MAX: usize = 64 * 1024 * 1024;
+
+const SHAPE: &str = "one latency a line: a number of milliseconds, or a duration such as 3.2ms";
+/// How compressed histograms begin, in base64.
+const COMPRESSED: &str = "HISTFAAA";
+
+/// A file of measured latencies, once it has been read.
+#[derive(Clone, Debug, PartialEq)]
+#[non_exhaustive]
+pub struct LatencyFile {
+    /// The latencies.
+    pub latency: Latency,
+    /// How the file was interpreted, such as the unit that was assumed. Show it to the user.
+    pub note: Option<String>,
+}
+
+impl LatencyFile {
+    /// Reads a list of latencies, the output of `ping`, a latency log of fio, or the percentiles of HdrHistogram. `file` is its
+    /// name in messages.
+    ///
+    /// # Errors
+    /// The first mistake, with its place.
+    pub fn read(file: &str, bytes: &[u8]) -> Result<Self, Box<Diagnostic>> {
+        let text = encoding::decode(file, bytes)?;
+        read_text(file, &text)
+            .map_err(|problem| Box::new(problem.locate_in(file, &text, Origin::START)))
+    }
+
+    fn of_samples(mut spans: Vec<Span>, note: Option<String>) -> Result<Self, Problem> {
+        if spans.is_empty() {
+            return Err(Problem::new(0..0, "the file holds no latency").expected(SHAPE));
+        }
+        spans.sort_unstable();
+        Ok(Self {
+            latency: Latency::Measured(spans.into()),
+            note,
+        })
+    }
+}
+
+/// A line without the blanks around it.
+#[derive(Clone, Copy)]
+struct Line<'a> {
+    text: &'a str,
+    /// The offset of `text` in the file.
+    start: usize,
+}
+
+impl Line<'_> {
+    fn wrong(&self, why: &str) -> Problem {
+        let span = self.start..self.start + self.text.len();
+        Problem::new(span, format!("{} {why}", quoted(self.text)))
+    }
+
+    /// A number on this line as a latency, to the nearest nanosecond.
+    fn span(&self, number: f64, unit: Unit) -> Result<Span, Problem> {
+        let (nanos, most) = (number * unit.nanos, Distribution::MAX);
+        if !(0.0..=most.as_nanos() as f64).contains(&nanos) {
+            let expected = format!("a latency from 0 to {most}");
+            return Err(self.wrong("is not a latency").expected(expected));
+        }
+        Ok(Span::from_nanos(nanos.round() as u64))
+    }
+}
+
+fn read_text(file: &str, text: &str) -> Result<LatencyFile, Problem> {
+    if let Some(heading) = data_lines(text).find(percentiles::is_heading) {
+        return percentiles::read(text, heading);
+    }
+    if let Some(at) = text.find(COMPRESSED) {
+        let message = "this is a compressed histogram";
+        return Err(Problem::new(at..at + COMPRESSED.len(), message)
+            .expected("its percentiles")
+            .help("HdrHistogram's `HistogramLogProcessor -i LOG -o OUT` writes them to OUT.hgrm"));
+    }
+    match data_lines(text).next() {
+        Some(first) if fio::is_row(&first) => fio::read(file, text, first),
+        _ if ping::is_output(text) => ping::read(text),
+        _ => read_list(text),
+    }
+}
+
+/// The lines that are not blank.
+fn lines(text: &str) -> impl Iterator<Item = Line<'_>> {
+    let mut next = 0;
+    text.split(['\n', '\r']).filter_map(move |line| {
+        let start = next + line.len() - line.trim_start().len();
+        next += line.len() + 1;
+        let text = line.trim();
+        (!text.is_empty()).then_some(Line { text, start })
+    })
+}
+
+/// The same without comments.
+fn data_lines(text: &str) -> impl Iterator<Item = Line<'_>> {
+    lines(text).filter_map(|line| {
+        let (data, _) = line.text.split_once('#').unwrap_or((line.text, ""));
+        let text = data.trim_end();
+        (!text.is_empty()).then_some(Line { text, ..line })
+    })
+}
+
+/// The comment lines above `line`.
+fn comments_above<'a>(text: &'a str, line: Line<'_>) -> impl Iterator<Item = Line<'a>> + use<'a> {
+    lines(&text[..line.start]).filter(|it| it.text.starts_with('#'))
+}
+
+fn read_list(text: &str) -> Result<LatencyFile, Problem> {
+    let mut rows = data_lines(text).peekable();
+    let heading = rows.next_if(is_list_heading);
+    if let Some(heading) = heading.filter(|it| it.text.contains([',', ';', '\t'])) {
+        return Err(heading
+            .wrong("names several columns")
+            .expected("only the column of latencies"));
+    }
+    let Some(&first) = rows.peek() else {
+        return LatencyFile::of_samples(Vec::new(), None);
+    };
+    let unit = unit::named_by(comments_above(text, first).chain(heading))?;
+    let mut has_bare_number = false;
+    let mut spans = Vec::new();
+    for row in rows {
+        let Ok(number) = unquoted(row.text).parse() else {
+            spans.push(duration(&row)?);
+            continue;
+        };
+        if let (Some(heading), None) = (heading, unit) {
+            return Err(heading
+                .wrong("names no unit")
+                .expected("a heading such as latency_ms, latency_us or latency_ns"));
+        }
+        has_bare_number = true;
+        spans.push(row.span(number, unit.unwrap_or(Unit::MILLISECONDS))?);
+    }
+    let note = unit
+        .filter(|unit| has_bare_number && *unit != Unit::MILLISECONDS)
+        .map(|unit| format!("read as {}, which its heading names", unit.name));
+    LatencyFile::of_samples(spans, note)
+}
+
+fn is_list_heading(line: &Line<'_>) -> bool {
+    let text = unquoted(line.text);
+    // `NaN` and `inf` are bad numbers, not headings.
+    text.starts_with(char::is_alphabetic) && text.parse::<f64>().is_err()
+}
+
+/// Spreadsheets and PowerShell put quotes around cells.
+fn unquoted(text: &str) -> &str {
+    let inner = text.strip_prefix('"').and_then(|it| it.strip_suffix('"'));
+    inner.unwrap_or(text)
+}
+
+/// A row of a list that is not a bare number.
+fn duration(row: &Line<'_>) -> Result<Span, Problem> {
+    let text = unquoted(row.text);
+    if text.contains(',') {
+        let point = text.replace(',', ".");
+        let is_latency = point.parse::<f64>().is_ok() || parse_nanos(&point).is_ok();
+        return Err(row
+            .wrong("has a comma")
+            .expected("a decimal point, and one column of latencies")
+            .did_you_mean(is_latency.then_some(point.as_str())));
+    }
+    match parse_nanos(text) {
+        Ok(nanos) => row.span(nanos as f64, Unit::NANOSECONDS),
+        Err(error) => {
+            let problem = row.wrong(&error.why).expected(SHAPE);
+            Err(if text.contains(|c: char| c.is_ascii_digit()) {
+                problem.did_you_mean(error.suggestion.as_deref())
+            } else {
+                problem.help("a comment begins with #")
+            })
+        }
+    }
+}

@@ -1,0 +1,89 @@
+//! The percentiles that HdrHistogram's `outputPercentileDistribution` prints, as do `HistogramLogProcessor` and `wrk2`.
+//!
+//! ```text
+//!        Value     Percentile TotalCount 1/(1-Percentile)
+//!
+//!        0.250 0.000000000000          3           1.00
+//!        …
+//!       42.750 1.000000000000      10000
+//! #[Mean    =        1.031, StdDeviation   =        0.894]
+//! ```
+//!
+//! The format has no unit. Those two tools print milliseconds by default.
+
+use seedbed_sim::{Distribution, Span};
+
+use super::{Latency, LatencyFile, Line, Unit, comments_above, data_lines, unit, unquoted};
+use crate::file::diagnostic::Problem;
+
+/// Whether a table of percentiles begins below this line.
+pub(super) fn is_heading(line: &Line<'_>) -> bool {
+    line.text.contains("Value") && line.text.contains("Percentile")
+}
+
+/// Reads the rows below the heading, up to the row of all values. The rest of the file is ignored.
+pub(super) fn read(text: &str, heading: Line<'_>) -> Result<LatencyFile, Problem> {
+    const WHOLE: f64 = 1e6;
+    let named = unit::named_by(comments_above(text, heading).chain([heading]))?;
+    let unit = named.unwrap_or(Unit::MILLISECONDS);
+    let mut points: Vec<(u32, Span)> = Vec::new();
+    let mut last = heading;
+    for row in data_lines(text).skip_while(|line| line.start <= heading.start) {
+        let [number, share] = value_and_share(&row, heading.text.contains(','))?;
+        let value = row.span(number, unit)?;
+        let per_million = (share * WHOLE).round();
+        let is_in_order = match points.last() {
+            Some((before, smaller)) => f64::from(*before) <= per_million && *smaller <= value,
+            None => share == 0.0,
+        };
+        if !is_in_order || share > 1.0 {
+            return Err(row.wrong("is out of order").expected(
+                "values and their shares that rise from row to row, from a share of 0 to 1",
+            ));
+        }
+        // Shares that differ by less than a millionth are one.
+        points.pop_if(|(before, _)| f64::from(*before) == per_million);
+        points.push((per_million as u32, value));
+        last = row;
+        if share == 1.0 {
+            break;
+        }
+    }
+    let table = Distribution::table(points).map_err(|_| {
+        last.wrong("is the last row of the percentiles")
+            .expected("one more, with a share of 1")
+    })?;
+    let note = match named {
+        Some(unit) => format!("read as {}, which its heading names", unit.name),
+        None => "the percentiles name no unit, and are read as milliseconds; a first line such as `# unit: us` changes that".to_owned(),
+    };
+    Ok(LatencyFile {
+        latency: Latency::Distribution(table),
+        note: Some(note),
+    })
+}
+
+/// The first two numbers of a row. Java prints decimal commas in some locales, and never groups these digits.
+fn value_and_share(row: &Line<'_>, is_csv: bool) -> Result<[f64; 2], Problem> {
+    if is_csv && !row.text.contains('.') && row.text.matches(',').count() > 4 {
+        return Err(row
+            .wrong("has decimal commas as well as commas between its columns")
+            .expected("decimal points"));
+    }
+    let is_separator = |c: char| c.is_whitespace() || c == ';';
+    let has_decimal_commas = !is_csv
+        && !row.text.contains('.')
+        && row.text.contains(is_separator)
+        && !row.text.contains(", ");
+    let mut numbers = row
+        .text
+        .split(|c| is_separator(c) || (c == ',' && !has_decimal_commas))
+        .filter(|cell| !cell.is_empty())
+        .map(|cell| unquoted(cell).replace(',', ".").parse().ok());
+    match (numbers.next().flatten(), numbers.next().flatten()) {
+        (Some(value), Some(share)) => Ok([value, share]),
+        _ => Err(row
+            .wrong("is not a row of percentiles")
+            .expected("a value, and the share of values up to it")),
+    }
+}
