@@ -19,6 +19,12 @@ const UNITS: &[(&str, u64)] = &[
     ("d", 86_400_000_000_000),
 ];
 
+/// A regular expression that matches every duration, for the JSON Schema.
+pub(super) fn pattern() -> String {
+    let units: Vec<&str> = UNITS.iter().map(|(name, _)| *name).collect();
+    format!(r"^[+-]?[0-9_]+(\.[0-9_]+)?\s*({})$", units.join("|"))
+}
+
 /// What people write for a unit that is none.
 const OTHER_NAMES: &[(&str, &str)] = &[
     ("usec", "us"),

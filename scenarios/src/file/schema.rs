@@ -5,31 +5,67 @@
 //! A schema knows less than the reader. It says which fields go with which `kind`, which are required, and what type and bounds
 //! their values have. Only the reader reports unknown names, and values that conflict with each other.
 
+use std::collections::BTreeMap;
+
 use serde_json::{Map, Value as Json, json};
 
 use super::diagnostic::Shape;
-use super::duration::DURATION_SHAPE;
+use super::duration::{self, DURATION_SHAPE};
 use super::format::{Format, Kind, ROOT, TableNode, ValueNode};
 use super::reference::descriptions::{Descriptions, FieldDoc};
+
+const DEFINITIONS: &str = "#/definitions/";
 
 /// The schema, as JSON.
 pub fn schema() -> String {
     let (format, descriptions) = (Format::infer(), Descriptions::load());
-    let definitions = format
-        .tables
-        .iter()
-        .map(|(name, table)| ((*name).to_owned(), table_schema(name, table, &descriptions)));
+    let definitions = format.tables.iter().map(|(name, table)| {
+        (
+            definition_name(name),
+            table_schema(name, table, &descriptions),
+        )
+    });
+    let mut definitions: Map<String, Json> = definitions.collect();
+    describe_tables(&mut definitions);
     let schema = json!({
         "$schema": "http://json-schema.org/draft-07/schema#",
         "title": "A Seedbed scenario",
         "$ref": reference(ROOT),
-        "definitions": definitions.collect::<Map<String, Json>>(),
+        "definitions": definitions,
     });
     serde_json::to_string_pretty(&schema).expect("it is plain data") + "\n"
 }
 
+/// Gives each table the description of the fields that hold it, if they agree. taplo shows that one for a table's header.
+fn describe_tables(definitions: &mut Map<String, Json>) {
+    let mut by_table: BTreeMap<String, Vec<Json>> = BTreeMap::new();
+    let tables = definitions
+        .values()
+        .filter_map(|table| table["properties"].as_object());
+    for field in tables.flat_map(Map::values) {
+        let target = field["$ref"].as_str().or(field["items"]["$ref"].as_str());
+        if let Some(name) = target.and_then(|it| it.strip_prefix(DEFINITIONS)) {
+            by_table
+                .entry(name.to_owned())
+                .or_default()
+                .push(field["description"].clone());
+        }
+    }
+    for (name, mut descriptions) in by_table {
+        descriptions.dedup();
+        if let [description] = &descriptions[..] {
+            definitions[&name]["description"] = description.clone();
+        }
+    }
+}
+
+/// A name that needs no percent-encoding in a reference, which taplo does not decode.
+fn definition_name(table: &str) -> String {
+    table.replace(' ', "-")
+}
+
 fn reference(table: &str) -> String {
-    format!("#/definitions/{}", table.replace(' ', "%20"))
+    format!("{DEFINITIONS}{}", definition_name(table))
 }
 
 fn table_schema(name: &str, table: &TableNode, descriptions: &Descriptions) -> Json {
@@ -40,8 +76,12 @@ fn table_schema(name: &str, table: &TableNode, descriptions: &Descriptions) -> J
         let description = describe_setting(table, field)
             .or_else(|| descriptions.field(name, field).map(describe))
             .unwrap_or_default();
-        // A description directly beside a `$ref` would be ignored.
-        let schema = json!({ "description": description, "allOf": [value_schema(value)] });
+        // Validators ignore a description beside a `$ref`, which is harmless. Wrapping the `$ref` in an `allOf` overflows taplo's stack.
+        let mut schema = value_schema(value);
+        schema["description"] = match schema["description"].as_str() {
+            Some(shape) => format!("{description}\n\nExpected: {shape}.").into(),
+            None => description.into(),
+        };
         (field.clone(), schema)
     });
     let mut schema = json!({
@@ -53,15 +93,16 @@ fn table_schema(name: &str, table: &TableNode, descriptions: &Descriptions) -> J
     let says_more =
         |it: &Kind| it.fields.len() < table.fields.len() || it.required.len() > required.len();
     let kinds = table.kinds.iter().filter(|(_, kind)| says_more(kind));
-    let rules = kinds.map(|((field, word), kind)| {
-        json!({
-            "if": { "properties": { *field: { "const": word } }, "required": [field] },
+    let mut rules_by_field: BTreeMap<&str, Vec<Json>> = BTreeMap::new();
+    for ((field, word), kind) in kinds {
+        rules_by_field.entry(field).or_default().push(json!({
+            "if": { "properties": { *field: { "const": word } } },
             "then": { "propertyNames": { "enum": kind.fields }, "required": kind.required },
-        })
-    });
-    let rules: Vec<Json> = rules.collect();
-    if !rules.is_empty() {
-        schema["allOf"] = Json::Array(rules);
+        }));
+    }
+    // taplo completes no field of a table that has an `allOf` itself.
+    for (field, rules) in rules_by_field {
+        schema["dependencies"][field] = json!({ "allOf": rules });
     }
     schema
 }
@@ -108,7 +149,9 @@ fn shape_schema(shape: &Shape) -> Json {
     match shape {
         Shape::Words(words) => json!({ "enum": words }),
         Shape::Text | Shape::OtherText => json!({ "type": "string" }),
-        Shape::Duration => json!({ "type": "string", "description": DURATION_SHAPE }),
+        Shape::Duration => {
+            json!({ "type": "string", "pattern": duration::pattern(), "description": DURATION_SHAPE })
+        }
         Shape::Integer(min, max) => {
             // There are no larger numbers in TOML.
             let [min, max] = [min, max].map(|it| i64::try_from(*it).unwrap_or(i64::MAX));

@@ -111,3 +111,46 @@ fn forms_that_no_example_uses_are_valid() {
         assert_eq!(validator.mistakes(&text), None, "{text}");
     }
 }
+
+#[test]
+fn durations_need_a_unit_that_the_reader_knows() {
+    let validator = Validator::new();
+    for (duration, is_valid) in [
+        ("3h", true),
+        ("1.5 d", true),
+        ("1_000µs", true),
+        ("5", false),
+        ("2 weeks", false),
+    ] {
+        let text = format!(
+            "schema = 1\ntitle = 'T'\nduration = '{duration}'\n[cluster]\nprotocol = 'single-leader'\nreplicas = 1"
+        );
+        assert_eq!(validator.mistakes(&text).is_none(), is_valid, "{duration}");
+    }
+}
+
+/// taplo does not decode references, overflows its stack on an `allOf` that only wraps a schema, and skips a table with an `allOf`.
+#[test]
+fn references_are_plain_and_unwrapped() {
+    let schema: Json = serde_json::from_str(&schema()).expect("it is JSON");
+    let (mut pending, mut references) = (vec![&schema], 0);
+    while let Some(node) = pending.pop() {
+        if let Some(reference) = node["$ref"].as_str() {
+            assert!(!reference.contains(['%', ' ']), "{reference}");
+            assert!(schema.pointer(&reference[1..]).is_some(), "{reference}");
+            references += 1;
+        }
+        assert!(
+            node["allOf"].is_null() || node["properties"].is_null(),
+            "{node}"
+        );
+        for rule in node["allOf"].as_array().into_iter().flatten() {
+            assert!(rule.get("if").is_some(), "{rule}");
+        }
+        pending.extend(node.as_array().into_iter().flatten());
+        pending.extend(node.as_object().into_iter().flat_map(Map::values));
+    }
+    assert!(references > 10, "{references}");
+    let definitions = &schema["definitions"];
+    assert!(definitions["a-fault"]["description"].is_string());
+}
