@@ -167,4 +167,10 @@ press $'\003' 'exit status 0' 'To return to this branch: seedbed explore ddia/5-
 echo 'theme = "blue"' >"$preferences"
 start '"$SEEDBED"' 'lab.toml:1:9' 'exit status 2'
 
+echo "Escape sequences in a store's values do not reach the terminal"
+"$seedbed" store --engine log --dir notes put note $'a\e[2Jb\xc2\x9b2Jc'
+start '"$SEEDBED" store --dir notes get note' 'a\x1b[2Jb\x9b2Jc' 'exit status 0'
+start '"$SEEDBED" store --dir notes scan --format csv' 'note,a\x1b[2Jb\x9b2Jc' 'exit status 0'
+start '"$SEEDBED" store --dir notes scan' '"a\u001b[2Jb\x9b2Jc"' 'exit status 0'
+
 echo "The walk is complete"

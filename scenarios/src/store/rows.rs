@@ -1,19 +1,16 @@
-//! Rows as text: JSON Lines of `{"key":…,"value":…}`, or CSV with the header `key,value`.
+//! Rows as text: JSON Lines of `{"key":…,"value":…}`, or a table (CSV or TSV) with the columns `key` and `value`.
 //!
 //! Keys and values are text, or bytes in hexadecimal digits where that is asked for. Only the first mistake in a file is told, with its
 //! line and column. Whoever loads a file reads it to its end before anything is made of it: a store that has half of a file is worse than one
 //! that has nothing of it.
-//!
-//! CSV is as RFC 4180 has it, and no more: programs that read it mend what is not well formed, each in its own way (text
-//! after a closing quote, a quote that is never closed and swallows the rest of the file). Here that is a mistake.
 
 mod reader;
+mod table;
 
 use std::borrow::Cow;
-use std::ops::Range;
 
 use bytes::Bytes;
-use seedbed_protocols::storage::{KEY_BYTES_MAX, VALUE_BYTES_MAX};
+use seedbed_protocols::storage::KEY_BYTES_MAX;
 use serde::Deserialize;
 
 use crate::file::diagnostic::Problem;
@@ -21,9 +18,14 @@ use crate::file::{Diagnostic, nearest, quoted};
 use crate::import::json::{find_field, syntax_problem};
 
 pub use reader::Reader;
+pub use seedbed_protocols::storage::VALUE_BYTES_MAX;
 
 /// What a line of JSON should be.
 const OBJECT: &str = "`{\"key\": \"…\", \"value\": \"…\"}`";
+
+/// The longest line, or row of CSV, in bytes. It holds the longest key and value even if JSON escapes each of their bytes as `\u0000`.
+pub const LINE_BYTES_MAX: usize = 100 * 1024 * 1024;
+const _: () = assert!(6 * (KEY_BYTES_MAX + VALUE_BYTES_MAX) + 1024 < LINE_BYTES_MAX);
 
 /// A row.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +51,7 @@ pub enum Spelling {
 pub enum Form {
     /// A JSON object on each line.
     JsonLines,
-    /// Comma-separated values under a header.
+    /// A table under a header. The header decides whether commas, semicolons or tabs separate its cells.
     Csv,
 }
 
@@ -198,7 +200,11 @@ pub fn cells(key: &[u8], value: &[u8], table: Table, spelling: Spelling) -> Resu
             format!("the {what} of the row \"{shown}\" is not text; --hex prints bytes as digits")
         })?;
         Ok::<_, String>(match table {
-            Table::Csv if text.contains([',', '"', '\n', '\r']) => {
+            // Without quotes, a row of two empty cells would be skipped when it is read.
+            Table::Csv
+                if text.contains([',', '"', '\n', '\r'])
+                    || (key.is_empty() && value.is_empty()) =>
+            {
                 format!("\"{}\"", text.replace('"', "\"\""))
             }
             Table::Csv => text,
@@ -302,118 +308,4 @@ fn shape_problem(error: &serde_json::Error, text: &str) -> Problem {
         return Problem::new(end..end, "the line ends in the middle of a row").expected(OBJECT);
     }
     syntax_problem(error, text).expected(OBJECT)
-}
-
-fn read_header(header: &[Field<'_>]) -> Result<(), Problem> {
-    let names: Vec<&str> = header.iter().map(|field| field.text.trim()).collect();
-    if names == ["key", "value"] {
-        return Ok(());
-    }
-    let span = header[0].span.start..header[header.len() - 1].span.end;
-    let what = format!("the header is {}", quoted(&names.join(",")));
-    Err(Problem::new(span, what).expected("the header `key,value`"))
-}
-
-fn read_csv_row(record: &[Field<'_>], spelling: Spelling) -> Result<KeyValue, Problem> {
-    let [key, value] = record else {
-        let span = record[0].span.start..record[record.len() - 1].span.end;
-        let what = match record.len() {
-            1 => "there is one value in this row".to_owned(),
-            many => format!("there are {many} values in this row"),
-        };
-        return Err(Problem::new(span, what).expected("two, a key and a value"));
-    };
-    row(&key.text, &value.text, spelling).map_err(|(is_value, what)| {
-        let field = if is_value { value } else { key };
-        Problem::new(field.span.clone(), what)
-    })
-}
-
-/// The records of a CSV file, one after the other.
-struct Records<'a> {
-    text: &'a str,
-    at: usize,
-}
-
-/// A field, and where it stands.
-struct Field<'a> {
-    text: Cow<'a, str>,
-    span: Range<usize>,
-}
-
-impl<'a> Records<'a> {
-    /// The fields of the next record, at least one; `None` at the end. Blank lines are left out.
-    fn next_record(&mut self) -> Result<Option<Vec<Field<'a>>>, Problem> {
-        let rest = &self.text[self.at..];
-        self.at += rest.len() - rest.trim_start_matches(['\r', '\n']).len();
-        if self.at == self.text.len() {
-            return Ok(None);
-        }
-        let mut fields = Vec::new();
-        loop {
-            fields.push(self.field()?);
-            let rest = &self.text.as_bytes()[self.at..];
-            self.at += match rest {
-                [b',', ..] | [b'\n', ..] => 1,
-                [b'\r', b'\n', ..] => 2,
-                _ => 0,
-            };
-            if rest.first() != Some(&b',') {
-                return Ok(Some(fields));
-            }
-        }
-    }
-
-    /// The next field, up to the comma or the end of the line after it.
-    fn field(&mut self) -> Result<Field<'a>, Problem> {
-        let begin = self.at;
-        let rest = &self.text[begin..];
-        if !rest.starts_with('"') {
-            let end = rest.find([',', '\n']).unwrap_or(rest.len());
-            let text = match rest.as_bytes().get(end) {
-                Some(b',') => &rest[..end],
-                _ => rest[..end].strip_suffix('\r').unwrap_or(&rest[..end]),
-            };
-            if let Some(quote) = text.find('"') {
-                let at = begin + quote;
-                let problem =
-                    Problem::new(at..at + 1, "a quote within a value that has none around it");
-                return Err(problem.expected("quotes around the value, and each one in it doubled"));
-            }
-            self.at += text.len();
-            return Ok(self.took(begin, Cow::Borrowed(text)));
-        }
-        let mut closing = begin + 1;
-        loop {
-            let Some(quote) = self.text[closing..].find('"') else {
-                let problem = Problem::new(begin..begin + 1, "this quote is never closed");
-                return Err(problem.expected("a closing quote"));
-            };
-            closing += quote;
-            if !self.text[closing + 1..].starts_with('"') {
-                break;
-            }
-            closing += 2;
-        }
-        self.at = closing + 1;
-        let rest = &self.text[self.at..];
-        let ends = rest.is_empty() || [",", "\n", "\r\n"].iter().any(|end| rest.starts_with(end));
-        if !ends {
-            let problem = Problem::new(self.at..self.at + 1, "text after a closing quote");
-            return Err(problem.expected("a comma or the end of the line"));
-        }
-        let inner = &self.text[begin + 1..closing];
-        let inner = match inner.contains('"') {
-            true => Cow::Owned(inner.replace("\"\"", "\"")),
-            false => Cow::Borrowed(inner),
-        };
-        Ok(self.took(begin, inner))
-    }
-
-    fn took(&self, begin: usize, text: Cow<'a, str>) -> Field<'a> {
-        Field {
-            text,
-            span: begin..self.at,
-        }
-    }
 }

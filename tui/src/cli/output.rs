@@ -24,7 +24,7 @@ pub fn print(text: &str) -> anyhow::Result<()> {
 pub fn print_as(format: Format, answer: &str) -> anyhow::Result<()> {
     match format {
         Format::Text => print(answer),
-        Format::Json => print_exactly(answer),
+        Format::Json => print_file(answer),
     }
 }
 
@@ -33,9 +33,33 @@ pub fn print_as(format: Format, answer: &str) -> anyhow::Result<()> {
 /// # Errors
 /// As [`print()`].
 pub fn print_file(text: &str) -> anyhow::Result<()> {
-    match io::stdout().is_terminal() {
-        true => print(text),
-        false => print_exactly(text),
+    Ok(DataOutput::stdout().write_lines(text.as_bytes())?)
+}
+
+/// Standard output for users' data: byte by byte in a pipe or file, and with control characters written out on a terminal.
+pub(super) struct DataOutput {
+    stdout: io::StdoutLock<'static>,
+    is_terminal: bool,
+}
+
+impl DataOutput {
+    pub(super) fn stdout() -> Self {
+        let stdout = io::stdout().lock();
+        Self {
+            is_terminal: stdout.is_terminal(),
+            stdout,
+        }
+    }
+
+    /// Writes and flushes text that ends with a whole character.
+    pub(super) fn write_lines(&mut self, lines: &[u8]) -> io::Result<()> {
+        if self.is_terminal {
+            let text = String::from_utf8_lossy(lines);
+            self.stdout.write_all(visible::text(&text).as_bytes())?;
+        } else {
+            self.stdout.write_all(lines)?;
+        }
+        self.stdout.flush()
     }
 }
 

@@ -533,3 +533,31 @@ fn a_store_that_may_only_be_read_is_read() {
         allow(0o755, 0o644);
     }
 }
+
+#[test]
+fn what_scan_writes_load_reads_in_every_format() {
+    let bench = Bench::of(&["store", "--engine", "log"]);
+    bench.prints(&["--dir", "s", "put", "a\tb", "\"one\"\ntwo\\;"]);
+    let rows = bench.prints("--dir s scan");
+    for (format, file, option) in [
+        ("tsv", "rows.tsv", ""),
+        ("tsv", "rows", "--input-format tsv"),
+        ("csv", "rows.txt", ""),
+    ] {
+        bench.put(
+            file,
+            &bench.prints(&format!("--dir s scan --format {format}")),
+        );
+        bench.prints(&format!("--dir from-{file} load {file} {option}"));
+        assert_eq!(bench.prints(&format!("--dir from-{file} scan")), rows);
+    }
+}
+
+#[cfg(unix)]
+#[test]
+fn a_value_without_an_end_is_refused() {
+    let bench = bench();
+    let said = bench.refuses("--engine log put a --file /dev/zero");
+    assert!(said.contains("limit for a value"), "{said}");
+    assert!(bench.files().is_empty());
+}

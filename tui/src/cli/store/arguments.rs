@@ -137,10 +137,10 @@ pub enum Command {
         #[arg(long)]
         reverse: bool,
     },
-    /// Load rows from JSON Lines of {"key": …, "value": …}, or from CSV with the header key,value
+    /// Load rows from JSON Lines of {"key": …, "value": …}, or from CSV or TSV with the columns key and value
     Load {
         /// The file, which is validated in full before loading; - is standard input
-        #[arg(value_name = "FILE.jsonl|FILE.csv")]
+        #[arg(value_name = "FILE.jsonl|FILE.csv|FILE.tsv")]
         file: PathBuf,
         /// The format of the file (default: detected)
         #[arg(long, value_enum)]
@@ -438,6 +438,7 @@ pub enum WritePattern {
 pub enum InputFormat {
     /// JSON Lines
     Jsonl,
-    /// Comma-separated values
+    /// A table, separated by commas, semicolons or tabs as its header is; also called tsv
+    #[value(alias = "tsv")]
     Csv,
 }

@@ -1,14 +1,14 @@
 //! Loading a file of rows.
 
 use std::cell::RefCell;
-use std::fs::{self, File};
+use std::fs::File;
 use std::io::{self, IsTerminal, Read, Seek, SeekFrom};
 use std::path::Path;
 
 use anyhow::{Context, bail};
 use indicatif::ProgressBar;
 use seedbed_scenarios::store::Store;
-use seedbed_scenarios::store::rows::{Form, Reader, Spelling};
+use seedbed_scenarios::store::rows::{Form, Reader, Spelling, VALUE_BYTES_MAX};
 use serde_json::json;
 
 use super::arguments::{InputFormat, Told};
@@ -108,7 +108,7 @@ fn open(path: &Path) -> anyhow::Result<(String, File)> {
 fn named(path: &Path) -> Option<Form> {
     let extension = path.extension()?.to_str()?.to_ascii_lowercase();
     match &*extension {
-        "csv" => Some(Form::Csv),
+        "csv" | "tsv" => Some(Form::Csv),
         "jsonl" | "ndjson" | "json" => Some(Form::JsonLines),
         _ => None,
     }
@@ -116,12 +116,21 @@ fn named(path: &Path) -> Option<Form> {
 
 /// Reads a value, byte by byte.
 pub(super) fn read_value(path: &Path) -> anyhow::Result<Vec<u8>> {
-    if path.as_os_str() != STDIN {
-        return fs::read(path).with_context(|| format!("can't read {}", path.display()));
-    }
+    let (name, source): (String, Box<dyn Read>) = if path.as_os_str() == STDIN {
+        ("standard input".to_owned(), Box::new(io::stdin().lock()))
+    } else {
+        let name = path.display().to_string();
+        let file = File::open(path).with_context(|| format!("can't read {name}"))?;
+        (name, Box::new(file))
+    };
     let mut value = Vec::new();
-    let read = io::stdin().lock().read_to_end(&mut value);
-    read.context("can't read standard input")?;
+    source
+        .take(VALUE_BYTES_MAX as u64 + 1)
+        .read_to_end(&mut value)
+        .with_context(|| format!("can't read {name}"))?;
+    if value.len() > VALUE_BYTES_MAX {
+        bail!("{name} is longer than the limit for a value, {VALUE_BYTES_MAX} bytes");
+    }
     Ok(value)
 }
 

@@ -12,7 +12,7 @@ mod salvage;
 mod simulate;
 
 use std::fs;
-use std::io::{self, ErrorKind, Write};
+use std::io::{ErrorKind, Write};
 use std::ops::ControlFlow;
 use std::path::Path;
 
@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 
 use super::arguments::Format;
 use super::exit::Exit;
-use super::output::{self, OutputFile, print_exactly};
+use super::output::{self, DataOutput, OutputFile, print_file};
 
 pub use arguments::{Command, EXAMPLES, Options};
 
@@ -329,11 +329,11 @@ fn say(told: Told, text: &str, mut answer: Value) -> anyhow::Result<()> {
     tell(told, text, &answer)
 }
 
-/// Prints an answer as it is: a value that was read may go on to another program.
+/// Prints an answer. Only a terminal gets control characters written out, because a value may go on to another program.
 fn tell(told: Told, text: &str, answer: &Value) -> anyhow::Result<()> {
     match told.format {
-        Format::Text => print_exactly(text),
-        Format::Json => print_exactly(&format!("{answer}\n")),
+        Format::Text => print_file(text),
+        Format::Json => print_file(&format!("{answer}\n")),
     }
 }
 
@@ -356,7 +356,7 @@ fn scan(
     format: RowsFormat,
     spelling: Spelling,
 ) -> anyhow::Result<()> {
-    let mut out = io::stdout().lock();
+    let mut out = DataOutput::stdout();
     let table = match format {
         RowsFormat::Json => None,
         RowsFormat::Csv => Some(Table::Csv),
@@ -379,7 +379,7 @@ fn scan(
                 .and_then(|row| Ok(writeln!(lines, "{row}")?)),
         };
         if written.is_ok() && lines.len() >= PRINTED_BYTES {
-            written = out.write_all(&lines).map_err(Into::into);
+            written = out.write_lines(&lines).map_err(Into::into);
             lines.clear();
         }
         match written {
@@ -388,27 +388,32 @@ fn scan(
         }
     })?;
     written?;
-    out.write_all(&lines)?;
-    out.flush()?;
+    out.write_lines(&lines)?;
     Ok(())
 }
 
 /// Prints the files line by line, as JSON a text for each.
 fn dump(store: &mut Store<'_>, told: Told) -> anyhow::Result<()> {
-    let mut out = io::BufWriter::new(io::stdout().lock());
+    let mut out = DataOutput::stdout();
+    let mut lines = Vec::with_capacity(2 * PRINTED_BYTES);
     let mut written = Ok(());
-    store.dump(|line| {
+    let dumped = store.dump(|line| {
         if written.is_ok() {
             written = match told.format {
-                Format::Text => writeln!(out, "{line}"),
-                Format::Json => writeln!(out, "{}", Value::from(line)),
+                Format::Text => writeln!(lines, "{line}"),
+                Format::Json => writeln!(lines, "{}", Value::from(line)),
             };
+        }
+        if written.is_ok() && lines.len() >= PRINTED_BYTES {
+            written = out.write_lines(&lines);
+            lines.clear();
         }
         // Nobody reads on, and the engine would go on to its end.
         if matches!(&written, Err(error) if error.kind() == ErrorKind::BrokenPipe) {
             std::process::exit(0);
         }
-    })?;
-    written.and_then(|()| out.flush())?;
-    Ok(())
+    });
+    // The records before any damage are printed too.
+    written.and_then(|()| out.write_lines(&lines))?;
+    Ok(dumped?)
 }
