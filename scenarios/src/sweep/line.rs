@@ -8,7 +8,8 @@ use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::{Seeds, Shard, Until};
-use crate::file::Scenario;
+use crate::file::model::ChangeAction;
+use crate::file::{self, Scenario};
 use crate::measures::{Availability, Loss, Staleness};
 use crate::report::{FailoverReport, Report};
 
@@ -30,7 +31,8 @@ pub struct Header {
     pub program: String,
     /// The scenario's name in the catalog, or its file.
     pub scenario: String,
-    /// The hash (XXH3, 128 bits) of the scenario's text, as 32 hexadecimal digits: what the scenario *is*.
+    /// The hash (XXH3, 128 bits) of the scenario's meaning, as 32 hexadecimal digits. Comments, layout, line ends and descriptions do not
+    /// affect it. Older files have the hash of the text here; see [`hashes_text`](Self::hashes_text).
     pub scenario_hash: String,
     /// What the scenario expects, in its order.
     pub expectations: Vec<String>,
@@ -43,19 +45,28 @@ pub struct Header {
 }
 
 impl Header {
-    /// The header of all of a sweep of `scenario`, which was read from `text`, by this version of the program.
-    pub fn new(name: &str, text: &str, scenario: &Scenario, seeds: Seeds, until: Until) -> Self {
+    /// The header of all of a sweep of `scenario` by this version of the program. The scenario's text does not affect it.
+    pub fn new(name: &str, _text: &str, scenario: &Scenario, seeds: Seeds, until: Until) -> Self {
         Self {
             kind: KIND.to_owned(),
             schema: SCHEMA,
             program: env!("CARGO_PKG_VERSION").to_owned(),
             scenario: name.to_owned(),
-            scenario_hash: format!("{:032x}", xxh3_128(text.as_bytes())),
+            scenario_hash: hash(&meaning(scenario)),
             expectations: scenario.expected(),
             seeds,
             until,
             shard: Shard::WHOLE,
         }
+    }
+
+    /// Whether this is the header of an older file, with the hash of exactly this text, apart from its line ends.
+    pub fn hashes_text(&self, text: &str) -> bool {
+        let unix = text.replace("\r\n", "\n");
+        let windows = unix.replace('\n', "\r\n");
+        [text, &unix, &windows]
+            .into_iter()
+            .any(|text| hash(text) == self.scenario_hash)
     }
 
     /// The seeds that belong into this file.
@@ -105,6 +116,33 @@ impl Header {
         }
         Ok(header)
     }
+}
+
+fn hash(text: &str) -> String {
+    format!("{:032x}", xxh3_128(text.as_bytes()))
+}
+
+/// Everything that affects a scenario's runs and verdicts, as the scenario writer spells it.
+fn meaning(scenario: &Scenario) -> String {
+    let mut text = file::write(&Scenario {
+        title: String::new(),
+        chapter: String::new(),
+        teaches: String::new(),
+        try_next: String::new(),
+        suggestions: Vec::new(),
+        ..scenario.clone()
+    });
+    // The assignments of a change refer to the layout of the original file, so their result is included too.
+    for change in &scenario.changes {
+        if let ChangeAction::Set {
+            configuration: Some(configuration),
+            ..
+        } = &change.action
+        {
+            text.push_str(&meaning(configuration));
+        }
+    }
+    text
 }
 
 /// One seed's line.

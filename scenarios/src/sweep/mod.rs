@@ -22,6 +22,8 @@
 //! **Shards** are stretches of the range: shard i of n has the seeds from (i-1)/n to i/n of the way. [`merge`] puts them
 //! together again, and takes no shard of another scenario, range, or version of the program.
 //!
+//! **A scenario is identified by its meaning**: the header's hash ignores comments, layout, line ends and descriptions.
+//!
 //! **Memory** does not grow with the number of seeds: a [`Tally`] keeps counts, sums and histograms.
 //!
 //! A seed **fails** when an expectation of its scenario is not met or can't be judged, when a program in it panics, and,

@@ -488,3 +488,53 @@ fn a_seed_that_gives_two_runs_fails_and_says_where_they_part() {
             .contains("Then the runs diverge")
     );
 }
+
+fn hash_of(text: &str) -> String {
+    let scenario = crate::file::parse("s.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
+    let seeds = "1..3".parse().expect("seeds");
+    Header::new("s.toml", text, &scenario, seeds, Until::All).scenario_hash
+}
+
+#[test]
+fn the_hash_depends_on_the_meaning_of_a_scenario_alone() {
+    let text = "schema = 1\ntitle = 'T'\nduration = '3h'\n[cluster]\nprotocol = 'single-leader'\nreplicas = 2\n\
+                [[change]]\nat = '1s'\nset = ['network.delay=2ms']\n";
+    for (old, new, is_same) in [
+        ("\n", "\r\n", true),
+        ("[cluster]", "# Two replicas.\n\n[cluster]", true),
+        ("'T'", "'Another title'\nteaches = 'Lag.'", true),
+        ("'3h'", "\"180m\"\nsettle = '10s'", true),
+        ("'3h'", "'2h'", false),
+        ("replicas = 2", "replicas = 3", false),
+        ("2ms", "3ms", false),
+        (
+            "[[change]]",
+            "[[expect]]\ncheck = 'durability'\nverdict = 'holds'\n[[change]]",
+            false,
+        ),
+    ] {
+        assert_eq!(
+            hash_of(&text.replace(old, new)) == hash_of(text),
+            is_same,
+            "{new}"
+        );
+    }
+}
+
+#[test]
+fn scenarios_of_the_catalog_have_the_same_hash_only_if_they_mean_the_same() {
+    let mut by_hash = std::collections::BTreeMap::new();
+    for entry in catalog::CATALOG {
+        let earlier = by_hash.insert(hash_of(entry.text), entry.name);
+        assert_eq!(earlier, None, "{}", entry.name);
+    }
+}
+
+#[test]
+fn the_hash_of_a_text_is_recognised_with_either_line_end() {
+    let mut old = header("1..3", Until::All, "1/1");
+    assert!(!old.hashes_text("text"));
+    old.scenario_hash = format!("{:032x}", xxhash_rust::xxh3::xxh3_128(b"a\r\nb\r\n"));
+    assert!(old.hashes_text("a\nb\n") && old.hashes_text("a\r\nb\r\n"));
+    assert!(!old.hashes_text("a\nc\n"));
+}

@@ -1,5 +1,7 @@
 //! What can be typed after `seedbed`.
 
+pub(super) mod wildcards;
+
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
@@ -15,7 +17,7 @@ use seedbed_scenarios::report::WIDTH_MIN;
 use seedbed_scenarios::sweep::{Seeds, Shard};
 use seedbed_sim::Span;
 
-use super::{compare, course, exit, explore, predict, shrink, store};
+use super::{compare, course, exit, explore, predict, shrink, store, workers};
 use crate::layout::{SMALLEST, Size};
 use crate::text::parse_span;
 
@@ -76,6 +78,7 @@ const CHECK_EXAMPLES: &str = "Examples:
                   it opens the catalog of scenarios.",
     after_help = EXAMPLES,
     after_long_help = format!("{EXAMPLES}\n\n{}", exit::TABLE),
+    mut_subcommands = exit::document,
 )]
 pub struct Arguments {
     /// What to do.
@@ -116,10 +119,7 @@ pub enum Command {
         settings: Vec<Setting>,
     },
     /// Run a scenario to its end and report what clients saw
-    #[command(
-        after_help = RUN_EXAMPLES,
-        after_long_help = format!("{RUN_EXAMPLES}\n\n{}", exit::TABLE)
-    )]
+    #[command(after_help = RUN_EXAMPLES)]
     Run {
         /// Which scenario
         #[command(flatten)]
@@ -153,10 +153,7 @@ pub enum Command {
         check_determinism: bool,
     },
     /// Run a scenario with many seeds and count the outcomes
-    #[command(
-        after_help = SWEEP_EXAMPLES,
-        after_long_help = format!("{SWEEP_EXAMPLES}\n\n{}", exit::TABLE)
-    )]
+    #[command(after_help = SWEEP_EXAMPLES)]
     Sweep {
         /// Which scenario
         #[command(flatten)]
@@ -164,8 +161,8 @@ pub enum Command {
         /// The range of seeds, including A and excluding B
         #[arg(long, value_name = "A..B")]
         seeds: Seeds,
-        /// The number of parallel runs (default: one per processor)
-        #[arg(long, value_name = "N")]
+        /// The number of parallel runs
+        #[arg(long, value_name = "N", help = workers::help("The number of parallel runs"))]
         jobs: Option<NonZeroUsize>,
         /// When to stop
         #[arg(long, value_enum, default_value_t)]
@@ -190,10 +187,7 @@ pub enum Command {
         format: Format,
     },
     /// Compare settings by running a scenario with the same seeds under each
-    #[command(
-        after_help = compare::EXAMPLES,
-        after_long_help = format!("{}\n\n{}", compare::EXAMPLES, exit::TABLE)
-    )]
+    #[command(after_help = compare::EXAMPLES)]
     Compare {
         /// Which scenario
         #[command(flatten)]
@@ -203,12 +197,9 @@ pub enum Command {
         options: compare::Options,
     },
     /// Combine the shard files of a sweep and summarize them
-    #[command(
-        after_help = MERGE_EXAMPLES,
-        after_long_help = format!("{MERGE_EXAMPLES}\n\n{}", exit::TABLE)
-    )]
+    #[command(after_help = MERGE_EXAMPLES)]
     Merge {
-        /// The files, in any order
+        /// The files, in any order; * and ? are wildcards
         #[arg(value_name = "FILE.jsonl", required = true)]
         files: Vec<PathBuf>,
         /// Write the whole sweep to this file
@@ -241,10 +232,7 @@ Press ? in the lab to list all keys.")]
         options: explore::Options,
     },
     /// Reduce a run to a minimal scenario that violates the same check, and explain why
-    #[command(
-        after_help = SHRINK_EXAMPLES,
-        after_long_help = format!("{SHRINK_EXAMPLES}\n\n{}", exit::TABLE)
-    )]
+    #[command(after_help = SHRINK_EXAMPLES)]
     Shrink {
         /// Which scenario
         #[command(flatten)]
@@ -256,9 +244,10 @@ Press ? in the lab to list all keys.")]
         #[command(flatten)]
         options: shrink::Options,
     },
-    /// Draw the screen that `explore` shows as an SVG
+    /// Draw the screen that `explore` shows, as SVG or PNG
     #[command(after_help = "Examples:
   seedbed picture ddia/5-3 --at 120ms --out lab.svg
+  seedbed picture ddia/5-3 --out lab.png
   seedbed picture ddia/5-3 --size 80x24 --keys 4 > anomalies.svg")]
     Picture {
         /// Which scenario
@@ -276,8 +265,8 @@ Press ? in the lab to list all keys.")]
         /// Keys to press before drawing; ⏎ stands for Enter and ⎋ for Esc
         #[arg(long, value_name = "KEYS", default_value = "")]
         keys: String,
-        /// The file to write (default: standard output)
-        #[arg(long, value_name = "FILE.svg")]
+        /// The file to write: PNG if its name ends in .png, otherwise SVG (default: SVG on standard output)
+        #[arg(long, value_name = "FILE")]
         out: Option<PathBuf>,
         /// Replace the file if it exists
         #[arg(long)]
@@ -304,7 +293,7 @@ By default it draws the first anomaly and what led to it, or the whole run if th
     /// Check a history from your own system against a guarantee, and explain any violation
     #[command(
         after_help = CHECK_EXAMPLES,
-        after_long_help = format!("{CHECK_EXAMPLES}\n\n{}\n\n{}", guarantees(), exit::TABLE)
+        after_long_help = format!("{CHECK_EXAMPLES}\n\n{}", guarantees())
     )]
     Check {
         /// Which history, and what is asked of it
@@ -312,20 +301,14 @@ By default it draws the first anomaly and what led to it, or the whole run if th
         options: Box<CheckOptions>,
     },
     /// Predict how many reads are stale with partial quorums
-    #[command(
-        after_help = predict::EXAMPLES,
-        after_long_help = format!("{}\n\n{}", predict::EXAMPLES, exit::TABLE)
-    )]
+    #[command(after_help = predict::EXAMPLES)]
     Predict {
         /// What to predict, and from what
         #[command(flatten)]
         options: Box<predict::Options>,
     },
     /// Use a storage engine as a key-value store in a real directory
-    #[command(
-        after_help = store::EXAMPLES,
-        after_long_help = format!("{}\n\n{}", store::EXAMPLES, exit::TABLE)
-    )]
+    #[command(after_help = store::EXAMPLES)]
     Store {
         /// Which store
         #[command(flatten)]

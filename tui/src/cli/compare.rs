@@ -39,8 +39,8 @@ pub struct Options {
     /// The range of seeds, including A and excluding B
     #[arg(long, value_name = "A..B", default_value = "1..101")]
     pub seeds: Seeds,
-    /// The number of parallel runs (default: one per processor)
-    #[arg(long, value_name = "N")]
+    /// The number of parallel runs
+    #[arg(long, value_name = "N", help = workers::help("The number of parallel runs"))]
     pub jobs: Option<NonZeroUsize>,
     /// Draw the differences to this file
     #[arg(long, value_name = "FILE.svg")]

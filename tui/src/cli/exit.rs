@@ -1,6 +1,8 @@
-//! How the program ends: one table for all commands.
+//! How the program ends: the exit statuses, and what each means for each command.
 
 use std::process::ExitCode;
+
+use clap::Command;
 
 /// | status | meaning |
 /// |--:|---|
@@ -23,19 +25,121 @@ pub enum Exit {
     Undecided,
 }
 
-/// The table as the help prints it.
+/// The statuses in general, as `seedbed --help` prints them.
 pub const TABLE: &str = "Exit status:
-  0  success: the scenario's expectations are met (at every seed of a sweep), or the history
-     satisfies the guarantee
-  1  run, sweep, merge: an expectation is not met, or one seed gave two different runs
-     run --set: a guarantee that is expected to hold is violated, or one can't be judged
-     compare: a run aborted
-     shrink: the check is not violated, or nothing smaller was found in time
-     check: the history violates the guarantee
-     store: the key does not exist, verify found damage, or the crash test failed
-  2  bad input: invalid arguments; an invalid scenario, history or row file; a missing or damaged
-     store; an output file that exists or can't be written
-  3  check is undecided: the search budget ran out, or the history lacks the information";
+  0  success
+  1  the answer is negative, such as an expectation that is not met or a key that does not exist
+  2  bad input
+  3  the answer is undecided
+The --help of each command lists its own statuses.";
+
+/// The meanings of a command's exit statuses, from 0 upwards. An empty one does not occur.
+fn meanings(command: &str) -> &'static [&'static str] {
+    const BAD_SCENARIO: &str =
+        "the arguments or the scenario are invalid, or an output file exists or can't be written";
+    const BAD_STORE: &str = "the input is invalid, or the store is missing or damaged";
+    match command {
+        "run" => &[
+            "the scenario's expectations are met; with --set, those that expect a guarantee to hold",
+            "one of them is not met or can't be checked, or --check-determinism found two different runs",
+            BAD_SCENARIO,
+        ],
+        "sweep" => &[
+            "the scenario's expectations are met at every seed",
+            "an expectation is not met at some seed, or --check-determinism found two different runs",
+            "the arguments or the scenario are invalid, or the file can't be written or resumed",
+        ],
+        "merge" => &[
+            "the scenario's expectations are met at every seed",
+            "at least one seed failed",
+            "a shard is invalid, unfinished, missing or from another sweep, or the output can't be written",
+        ],
+        "compare" => &[
+            "the comparison is complete, whichever design is better",
+            "a run was aborted",
+            BAD_SCENARIO,
+        ],
+        "shrink" => &[
+            "the run was shrunk",
+            "the check is not violated, or nothing smaller was found in time",
+            BAD_SCENARIO,
+        ],
+        "check" => &[
+            "the history satisfies the guarantee",
+            "the history violates the guarantee",
+            "the arguments or the history are invalid, or the picture exists or can't be written",
+            "undecided: the search budget ran out, or the history lacks the information",
+        ],
+        "picture" | "draw" => &["the picture was written", "", BAD_SCENARIO],
+        "show" | "explore" => &["success", "", "the arguments or the scenario are invalid"],
+        "predict" => &[
+            "success",
+            "",
+            "the arguments or a file of latencies are invalid, or the picture exists or can't be written",
+        ],
+        "store" => &[
+            "success",
+            "get or delete found no such key, verify found damage, or crash found an incorrect recovery",
+            BAD_STORE,
+        ],
+        "store get" | "store delete" => &["success", "the key does not exist", BAD_STORE],
+        "store verify" => &[
+            "the store is sound",
+            "the store is damaged",
+            "the arguments are invalid, or the store is missing",
+        ],
+        "store crash" => &[
+            "every recovery was correct",
+            "a recovery was incorrect",
+            "the arguments are invalid, or the directory is not empty",
+        ],
+        "store bench" | "store simulate" | "store salvage" => &["success", "", "bad input"],
+        _ if command.starts_with("store ") => &["success", "", BAD_STORE],
+        "course" => &[
+            "success",
+            "check found a wrong answer, or replay an expectation that is not met",
+            "bad input",
+        ],
+        "course check" => &[
+            "every answer passed",
+            "an answer is wrong or exceeded a limit",
+            "an answer cannot be read or compiled, or changes something that the exercise fixes",
+        ],
+        "course replay" => &[
+            "the scenario's expectations are met",
+            "an expectation is not met",
+            "bad input",
+        ],
+        "course grade" => &[
+            "the answers were graded, whatever the grades",
+            "",
+            "the arguments are invalid, or a folder does not exist",
+        ],
+        _ => &["success", "", "bad input"],
+    }
+}
+
+/// Ends the `--help` of a command, and that of each of its subcommands, with its own exit statuses.
+pub(super) fn document(command: Command) -> Command {
+    document_below("", command)
+}
+
+fn document_below(parent: &str, command: Command) -> Command {
+    let path = format!("{parent}{}", command.get_name());
+    let mut help = command
+        .get_after_long_help()
+        .or(command.get_after_help())
+        .map_or(String::new(), |text| format!("{text}\n\n"));
+    help.push_str("Exit status:");
+    for (status, meaning) in meanings(&path).iter().enumerate() {
+        if !meaning.is_empty() {
+            help.push_str(&format!("\n  {status}  {meaning}"));
+        }
+    }
+    command
+        .after_long_help(help)
+        .mut_subcommands(|it| document_below(&format!("{path} "), it))
+}
 
 impl From<Exit> for ExitCode {
     fn from(exit: Exit) -> Self {
@@ -45,5 +149,44 @@ impl From<Exit> for ExitCode {
             Exit::BadInput => 2,
             Exit::Undecided => 3,
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use clap::CommandFactory;
+
+    use crate::cli::arguments::Arguments;
+
+    /// The lines of a command's `--help` that describe exit statuses.
+    fn statuses(path: &str) -> Vec<String> {
+        let root = Arguments::command();
+        let command = path
+            .split(' ')
+            .fold(&root, |parent, name| parent.find_subcommand(name).unwrap());
+        let help = command.get_after_long_help().unwrap().to_string();
+        assert_eq!(help.matches("Exit status:").count(), 1, "{help}");
+        let (_, table) = help.split_once("Exit status:\n").unwrap();
+        table.lines().map(|line| line.trim().to_owned()).collect()
+    }
+
+    #[test]
+    fn each_command_lists_only_its_own_statuses() {
+        for (path, digits) in [
+            ("check", "0123"),
+            ("run", "012"),
+            ("predict", "02"),
+            ("store get", "012"),
+            ("store put", "02"),
+            ("course check", "012"),
+        ] {
+            let listed: String = statuses(path).iter().map(|line| &line[..1]).collect();
+            assert_eq!(listed, digits, "{path}");
+        }
+        for command in Arguments::command().get_subcommands() {
+            let (name, table) = (command.get_name(), statuses(command.get_name()).concat());
+            assert_eq!(table.contains("history"), name == "check", "{name}");
+            assert_eq!(table.contains("store"), name == "store", "{name}");
+        }
     }
 }

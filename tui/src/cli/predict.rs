@@ -11,26 +11,28 @@ use anyhow::{Context, bail};
 use clap::Args;
 use seedbed_scenarios::draw::Theme;
 use seedbed_scenarios::prediction::{
-    Experiment, Latencies, Latency, MEASURED_BYTES_MAX, Model, Quorum, Quorums, Report, Sites,
-    Tally, WRITES_MAX,
+    Experiment, Latencies, Latency, LatencyFile, MEASURED_BYTES_MAX, Model, Quorum, Quorums,
+    Report, Sites, Tally, WRITES_MAX,
 };
 use seedbed_sim::{Seed, Span};
 
 use super::arguments::{self, Format};
 use super::exit::Exit;
-use super::output::{OutputFile, print_as};
+use super::output::{OutputFile, print_as, tell};
 use super::{progress, workers};
 
 /// How it is used, for the help.
 pub(super) const EXAMPLES: &str = "Examples:
   seedbed predict --n 3 --all --write-latency '{ distribution = \"exponential\", mean = \"5ms\" }'
-  seedbed predict --n 3 --r 1 --w 1 --write-latency @writes.txt --read-latency @reads.txt
+  seedbed predict --n 3 --r 1 --w 1 --write-latency \"@writes.txt\" --read-latency \"@reads.txt\"
   seedbed predict --n 5 --r 2 --w 2 --write-latency 5ms --ack-latency 1ms --format json
-  seedbed predict --n 3 --r 1 --w 2 --write-latency @writes.txt --simulate --svg stale.svg
+  seedbed predict --n 3 --r 1 --w 2 --write-latency \"@writes.txt\" --simulate --svg stale.svg
   seedbed predict --n 3 --all --sites 2,1 --between-sites 40ms --write-latency 1ms
 
 DIST is a duration such as 5ms, or a distribution as in scenario files, or @FILE with measured
-latencies: one per line, in milliseconds or with a unit, or the percentiles that HdrHistogram prints.";
+latencies: a list, the output of ping, a latency log of fio, or the percentiles of HdrHistogram.
+A list has one latency per line, in milliseconds unless the line or a heading such as latency_us
+names another unit. PowerShell needs the quotes around @FILE.";
 
 /// What to predict, and from what.
 #[derive(Args, Debug)]
@@ -86,8 +88,8 @@ pub struct Options {
     /// Which seed
     #[command(flatten)]
     pub seed: arguments::Seed,
-    /// The number of threads (default: one per processor)
-    #[arg(long, value_name = "N")]
+    /// The number of threads
+    #[arg(long, value_name = "N", help = workers::help("The number of threads"))]
     pub jobs: Option<NonZeroUsize>,
     /// The output format
     #[arg(long, value_enum, default_value_t)]
@@ -171,7 +173,11 @@ fn latency(option: &'static str, typed: &str) -> anyhow::Result<Latency> {
              or their percentiles"
         );
     }
-    Ok(Latency::from_file(path, &bytes)?)
+    let file = LatencyFile::read(path, &bytes)?;
+    if let Some(note) = file.note {
+        tell(&format!("note: {path}: {note}"));
+    }
+    Ok(file.latency)
 }
 
 /// Simulates all batches. What they find is added up, and so it does not matter which thread is

@@ -39,10 +39,22 @@ pub(super) fn in_background(mut job: Job) {
     });
 }
 
-/// How many threads to use: so many as were asked for, or as there are processors.
+/// The most threads that `--jobs` starts, unless there are more processors than this.
+const JOBS_MAX: usize = 256;
+
+/// The help of a `--jobs` option.
+pub(super) fn help(what: &str) -> String {
+    format!(
+        "{what} (default: one per processor; at most {JOBS_MAX}, or the default if that is more)"
+    )
+}
+
+/// The number of threads that may be used: as many as were asked for, within the limit, or one for each processor.
 pub(super) fn count(asked: Option<NonZeroUsize>) -> usize {
-    let processors = || thread::available_parallelism().ok();
-    asked.or_else(processors).map_or(1, NonZeroUsize::get)
+    let processors = thread::available_parallelism().map_or(1, NonZeroUsize::get);
+    asked.map_or(processors, |asked| {
+        asked.get().min(JOBS_MAX.max(processors))
+    })
 }
 
 /// What comes of so many runs, in their order. All of it is kept.
@@ -54,10 +66,12 @@ pub(super) fn all<T: Send>(
     jobs: usize,
     run: impl Fn(usize) -> T + Sync,
 ) -> anyhow::Result<Vec<T>> {
-    Ok(pool(jobs)?.install(|| (0..runs).into_par_iter().map(&run).collect()))
+    Ok(pool(jobs, runs as u64)?.install(|| (0..runs).into_par_iter().map(&run).collect()))
 }
 
-fn pool(jobs: usize) -> anyhow::Result<ThreadPool> {
+/// A pool with no more threads than runs.
+fn pool(jobs: usize, runs: u64) -> anyhow::Result<ThreadPool> {
+    let jobs = (jobs as u64).min(runs).max(1) as usize;
     rayon::ThreadPoolBuilder::new()
         .num_threads(jobs)
         .build()
@@ -78,7 +92,7 @@ pub(super) fn run_all(
     run: impl Fn(u64) -> Ran + Sync,
     take: impl FnMut(Ran) -> anyhow::Result<()>,
 ) -> anyhow::Result<()> {
-    let pool = pool(jobs)?;
+    let pool = pool(jobs, seeds.count())?;
     let course = Course::new(seeds, AHEAD * jobs as u64);
     let (sender, receiver) = channel();
     pool.in_place_scope(|scope| {
@@ -263,5 +277,21 @@ mod tests {
         let why = run_all((seeds, Until::All), 2, run, take).expect_err("it is full");
         assert_eq!(why.to_string(), "the disk is full");
         assert!(begun.load(Ordering::SeqCst) < 1_000);
+    }
+
+    #[test]
+    fn threads_are_limited_and_never_outnumber_the_runs() {
+        assert_eq!(count(NonZeroUsize::new(3)), 3);
+        assert_eq!(count(Some(NonZeroUsize::MAX)), JOBS_MAX.max(count(None)));
+        assert_eq!(
+            all(2, 200, |_| rayon::current_num_threads()).unwrap(),
+            [2, 2]
+        );
+        let run = |seed| {
+            assert_eq!(rayon::current_num_threads(), 3);
+            ran(seed, false)
+        };
+        run_all(("1..4".parse().unwrap(), Until::All), 200, run, |_| Ok(())).unwrap();
+        assert_eq!(pool(200, 0).unwrap().current_num_threads(), 1);
     }
 }

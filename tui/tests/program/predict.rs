@@ -175,3 +175,22 @@ fn the_book_shows_what_the_program_prints() {
     }
     assert!(count > 0, "the page shows no output");
 }
+
+#[test]
+fn the_interpretation_of_a_file_is_noted_beside_the_answer() {
+    let bench = Bench::new();
+    bench.put(
+        "ping.txt",
+        "64 bytes from 192.0.2.1: icmp_seq=1 ttl=64 time=3.00 ms\n",
+    );
+    let output = bench.ends(
+        "predict --n 3 --r 1 --w 1 --samples 100 --write-latency @ping.txt",
+        0,
+    );
+    let [answer, note] = [output.stdout, output.stderr].map(|it| crate::bench::text(&it));
+    assert!(answer.contains("half within 1.5 ms"), "{answer}");
+    assert!(
+        note.starts_with("note: ping.txt: read as the output of ping"),
+        "{note}"
+    );
+}

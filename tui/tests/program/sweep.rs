@@ -331,7 +331,7 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     refuses(
         resume,
         &good,
-        "s.jsonl:1: this is a sweep of coin.toml as it was then, not of coin.toml",
+        "s.jsonl:1: this sweep used a different version of coin.toml",
     );
     assert!(
         bench
@@ -343,6 +343,125 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
             .refuses("sweep coin.toml --seeds 1..9 --out no/s.jsonl")
             .contains("can't write")
     );
+}
+
+/// The file as older versions wrote it, with the hash of the text of [`COIN`] in its header.
+fn with_hash_of_text(file: &str) -> String {
+    const HASH_OF_COIN: &str = "82c81b7c6e9f3ce89bb96105f3fd6414";
+    let header: Value = serde_json::from_str(file.lines().next().unwrap()).unwrap();
+    file.replace(header["scenario_hash"].as_str().unwrap(), HASH_OF_COIN)
+}
+
+fn first_lines(file: &str, count: usize) -> String {
+    file.split_inclusive('\n').take(count).collect()
+}
+
+fn reworded_coin() -> String {
+    format!("# Heads or tails.\n{COIN}")
+        .replace("A read that", "Reading that")
+        .replace('\n', "\r\n")
+}
+
+#[test]
+fn rewording_a_scenario_stops_neither_a_resume_nor_a_merge() {
+    let bench = Bench::with_coin();
+    let summary = bench.says("sweep coin.toml --seeds 1..13 --out whole.jsonl", 1);
+    let whole = bench.get("whole.jsonl");
+    bench.seedbed("sweep coin.toml --seeds 1..13 --shard 1/2 --out shard-1.jsonl");
+    bench.put("coin.toml", &reworded_coin());
+    bench.seedbed("sweep coin.toml --seeds 1..13 --shard 2/2 --out shard-2.jsonl");
+    bench.put(
+        "shard-2.jsonl",
+        &bench.get("shard-2.jsonl").replace('\n', "\r\n"),
+    );
+    // No shell expands the wildcard here, as on Windows.
+    assert_eq!(
+        bench.says("merge shard-*.jsonl --out merged.jsonl", 1),
+        summary
+    );
+    assert_eq!(bench.get("merged.jsonl"), whole);
+    bench.put("s.jsonl", &first_lines(&whole, 4));
+    bench.says("sweep coin.toml --seeds 1..13 --out s.jsonl --resume", 1);
+    assert_eq!(bench.get("s.jsonl"), whole);
+}
+
+#[test]
+fn a_file_with_the_hash_of_a_text_is_resumed_only_if_its_runs_are_the_same() {
+    let bench = Bench::with_coin();
+    let resume = "sweep coin.toml --seeds 1..13 --out s.jsonl --resume";
+    bench.says(resume, 1);
+    let whole = bench.get("s.jsonl");
+    let old = first_lines(&with_hash_of_text(&whole), 5) + "{\"seed\":5,\"fail";
+    // With the same text, the file keeps its header, so it still merges with the other shards.
+    bench.put("s.jsonl", &old);
+    bench.says(resume, 1);
+    assert_eq!(bench.get("s.jsonl"), with_hash_of_text(&whole));
+
+    bench.put("coin.toml", &reworded_coin());
+    bench.put("s.jsonl", &old);
+    assert!(text(&bench.ends(resume, 1).stderr).contains("its seeds were rerun"));
+    assert_eq!(bench.get("s.jsonl"), whole);
+
+    // Every digest counts, not only the last.
+    let digest = lines(&whole)[1]["digest"].as_str().unwrap().to_owned();
+    let altered = old.replace(&digest, "0123456789abcdef");
+    bench.put("s.jsonl", &altered);
+    let said = bench.refuses(resume);
+    assert!(
+        said.contains("s.jsonl:3: seed 2 no longer gives the recorded run"),
+        "{said}"
+    );
+    assert_eq!(bench.get("s.jsonl"), altered);
+
+    bench.put("coin.toml", &COIN.replace("\"holds\"", "\"violated\""));
+    bench.put("s.jsonl", &old);
+    assert!(bench.refuses(resume).contains("other expectations"));
+}
+
+#[test]
+fn resuming_replaces_measures_that_have_been_corrected() {
+    let bench = Bench::with_coin();
+    let resume = "sweep coin.toml --seeds 1..13 --out s.jsonl --resume";
+    let summary = bench.says(resume, 1);
+    let whole = bench.get("s.jsonl");
+    let outdated = first_lines(&whole, 5).replace("\"ok\":2", "\"ok\":7");
+    assert!(outdated.contains("\"ok\":7"));
+    bench.put("s.jsonl", &outdated);
+    assert_eq!(text(&bench.ends(resume, 1).stdout), summary);
+    assert_eq!(bench.get("s.jsonl"), whole);
+}
+
+#[test]
+fn shards_with_either_kind_of_hash_merge_if_their_runs_are_the_same() {
+    let bench = Bench::with_coin();
+    let summary = bench.says("sweep coin.toml --seeds 1..13 --out whole.jsonl", 1);
+    for shard in 1..=2 {
+        bench.seedbed(&format!(
+            "sweep coin.toml --seeds 1..13 --shard {shard}/2 --out {shard}.jsonl"
+        ));
+        bench.put(
+            &format!("old-{shard}.jsonl"),
+            &with_hash_of_text(&bench.get(&format!("{shard}.jsonl"))),
+        );
+    }
+    bench.put("coin.toml", &reworded_coin());
+    let merged = bench.ends("merge old-1.jsonl 2.jsonl --out merged.jsonl", 1);
+    assert_eq!(text(&merged.stdout), summary);
+    assert_eq!(bench.get("merged.jsonl"), bench.get("whole.jsonl"));
+
+    bench.put("coin.toml", &COIN.replace("2ms", "3ms"));
+    assert!(
+        bench
+            .refuses("merge old-1.jsonl 2.jsonl")
+            .contains("old-1.jsonl:2: seed 1 no longer gives")
+    );
+    fs::remove_file(bench.path("coin.toml")).unwrap();
+    assert!(
+        bench
+            .refuses("merge old-1.jsonl 2.jsonl")
+            .contains("coin.toml can't be read here")
+    );
+    assert_eq!(bench.says("merge old-1.jsonl old-2.jsonl", 1), summary);
 }
 
 #[test]

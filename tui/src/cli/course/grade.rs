@@ -13,13 +13,14 @@ use serde::Serialize;
 use super::compile;
 use super::folder::{DEFAULT_NAME, Folder};
 use super::limits::{Ending, Limits};
+use crate::cli::arguments::wildcards;
 use crate::cli::output::{print_exactly, tell};
 use crate::cli::{progress, workers};
 
 #[derive(Args, Debug)]
 #[group(id = "grading")]
 pub(super) struct Options {
-    /// One course folder for each learner
+    /// One course folder for each learner; * and ? are wildcards
     #[arg(required = true, value_name = "FOLDER")]
     folders: Vec<PathBuf>,
     /// Output format
@@ -28,8 +29,7 @@ pub(super) struct Options {
     /// Grade only these exercises, such as 1,2,5
     #[arg(long, value_name = "LIST", value_delimiter = ',', value_parser = lookup)]
     exercises: Vec<&'static Exercise>,
-    /// How many answers to grade at a time [default: the number of processors]
-    #[arg(long, value_name = "N")]
+    #[arg(long, value_name = "N", help = workers::help("How many answers to grade at a time"))]
     jobs: Option<NonZeroUsize>,
     #[command(flatten)]
     limits: Limits,
@@ -65,8 +65,8 @@ struct Row {
 }
 
 pub(super) fn grade(options: &Options) -> anyhow::Result<()> {
-    let folders = options
-        .folders
+    let paths = wildcards::expand(&options.folders);
+    let folders = paths
         .iter()
         .map(|path| submission(path))
         .collect::<anyhow::Result<Vec<_>>>()?;
@@ -76,7 +76,7 @@ pub(super) fn grade(options: &Options) -> anyhow::Result<()> {
         .collect();
     let count = folders.len() * exercises.len();
     let bar = progress::bar(count as u64, 0);
-    let rows = workers::all(count, workers::count(options.jobs).min(count), |index| {
+    let rows = workers::all(count, workers::count(options.jobs), |index| {
         let exercise = exercises[index % exercises.len()];
         let grade = grade_isolated(&folders[index / exercises.len()], exercise, options.limits)?;
         bar.inc(1);
@@ -91,8 +91,7 @@ pub(super) fn grade(options: &Options) -> anyhow::Result<()> {
     });
     bar.finish_and_clear();
     let rows = rows?.into_iter().collect::<anyhow::Result<Vec<_>>>()?;
-    let learners: Vec<_> = options
-        .folders
+    let learners: Vec<_> = paths
         .iter()
         .zip(rows.chunks(exercises.len()))
         .map(|(path, rows)| Learner {

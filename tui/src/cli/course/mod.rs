@@ -38,11 +38,6 @@ pub(super) const EXAMPLES: &str = "Examples:
   seedbed course hint 1
   seedbed course grade class/* --format csv";
 
-const CHECK_HELP: &str = "Exit status:
-  0  every answer passed
-  1  an answer is wrong or exceeded a limit
-  2  an answer cannot be read or compiled, or changes something that the exercise fixes";
-
 const GRADE_HELP: &str = "Answers to build exercises are Rust code. They run with your permissions, as under `cargo test`. \
 Grade code that you do not trust in a container.";
 
@@ -67,7 +62,6 @@ enum Command {
     /// Create the files of an exercise and print its task; existing files are kept
     Start(Selected),
     /// Check an answer
-    #[command(after_help = CHECK_HELP)]
     Check {
         /// The exercise's number or name [default: the one whose folder you are in, or all that you have started]
         #[arg(value_parser = lookup)]

@@ -1,15 +1,17 @@
 //! The file that a sweep writes, line by line, and goes on with when it was interrupted.
 //!
-//! Every line is added by one write at the end of the file, and nothing else is ever written. So a sweep needs no handler
+//! Every line is added at the end of the file, and is never edited in place. So a sweep needs no handler
 //! for Ctrl-C: whatever ends it, be it a signal, the battery or the scheduler of a cluster, the file is whole up to its
 //! last line, and that one is torn at worst. [`resume`] drops it.
+//!
+//! A locked file is read only through the handle that holds the lock, because Windows refuses reads through any other.
 
 use std::fs::{File, TryLockError};
-use std::io::{BufRead, BufReader, Read, Seek, SeekFrom, Write};
+use std::io::{self, BufRead, BufReader, Read, Seek, SeekFrom, Write};
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context, bail};
-use seedbed_scenarios::sweep::{Header, Line, Reader};
+use seedbed_scenarios::sweep::{Header, Line, Reader, merge};
 
 /// A line of a sweep has a few hundred bytes; a file with longer ones is something else.
 const LINE_BYTES_MAX: u64 = 1 << 20;
@@ -36,7 +38,7 @@ pub(super) fn create(path: &Path, header: &Header, replace: bool) -> anyhow::Res
     };
     let told = || format!("can't write {}", path.display());
     let file = match options.open(path) {
-        Err(error) if error.kind() == std::io::ErrorKind::AlreadyExists => bail!(
+        Err(error) if error.kind() == io::ErrorKind::AlreadyExists => bail!(
             "{} exists; --resume continues it, --force replaces it",
             path.display()
         ),
@@ -47,89 +49,77 @@ pub(super) fn create(path: &Path, header: &Header, replace: bool) -> anyhow::Res
     Ok(file)
 }
 
-/// What was found in a file that was interrupted.
+/// The contents of a file that was interrupted.
 pub(super) struct Resumed {
     pub(super) file: LineFile,
+    /// It has the file's own header, and has taken all whole lines.
     pub(super) reader: Reader,
     /// The last whole line, and its number in the file.
-    pub(super) last: Option<(u64, String)>,
+    pub(super) last: Option<(u64, Line)>,
+    /// The length of the header and the whole lines.
+    whole_bytes: u64,
 }
 
-/// Goes on with a file, or begins it where there is none. Every line that is whole goes to `each`.
+/// Opens a file to continue it, or begins it if there is none. Every whole line goes to `each`. If the header names the same scenario
+/// with another hash, the caller must compare the runs.
 ///
 /// # Errors
 /// When it is the file of another sweep, a line is wrong, or another program writes to it; then nothing was changed.
 pub(super) fn resume(
     path: &Path,
     header: &Header,
-    mut each: impl FnMut(&Line),
+    each: impl FnMut(&Line),
 ) -> anyhow::Result<Resumed> {
-    let begun = |file| Resumed {
-        file,
-        reader: Reader::new(header.clone()),
-        last: None,
-    };
     if !path.exists() {
-        return Ok(begun(create(path, header, false)?));
+        return create(path, header, false)?.read(header, each);
     }
     if !path.is_file() {
         bail!("{} is not a regular file", path.display());
     }
-    let told = || format!("can't resume {}", path.display());
     let file = File::options().read(true).write(true).open(path);
-    let mut file = LineFile::locked(file.with_context(told)?, path)?;
-    let mut lines = Lines::new(path, file.file.try_clone().with_context(told)?);
-    let Some(first) = lines.next()?.filter(|first| first.is_whole) else {
-        // The header itself is torn: nothing was done yet. Whoever named another file by mistake keeps it.
-        let begins_so = std::fs::read(path).with_context(told)?;
-        if !header.to_json().as_bytes().starts_with(&begins_so) {
-            bail!(
-                "{}:1: this is not the header of a sweep's file",
-                path.display()
-            );
-        }
-        file.begin(header)?;
-        return Ok(begun(file));
-    };
-    same_sweep(&lines.told(&first.text)?, header)
-        .map_err(|why| anyhow::anyhow!("{}:1: {why}", path.display()))?;
-    let mut reader = Reader::new(header.clone());
-    let (mut whole_bytes, mut last) = (lines.bytes, None);
-    // A line without its end is torn, even where nothing but the end is missing.
-    while let Some(line) = lines.next()?.filter(|line| line.is_whole) {
-        match reader.take(&line.text) {
-            Ok(read) => each(&read),
-            // A torn line may have got its end from a file system that filled it up.
-            Err(_) if lines.is_at_end()? && Line::from_json(&line.text).is_err() => break,
-            Err(why) => bail!("{}:{}: {why}", path.display(), line.number),
-        }
-        (whole_bytes, last) = (lines.bytes, Some((line.number, line.text)));
+    let file = file.with_context(|| format!("can't resume {}", path.display()))?;
+    LineFile::locked(file, path)?.read(header, each)
+}
+
+impl Resumed {
+    /// Drops a torn last line, so that lines can be added.
+    pub(super) fn into_file(mut self) -> anyhow::Result<LineFile> {
+        let told = || format!("can't resume {}", self.file.path.display());
+        self.file
+            .file
+            .set_len(self.whole_bytes)
+            .with_context(told)?;
+        self.file.file.seek(SeekFrom::End(0)).with_context(told)?;
+        Ok(self.file)
     }
-    file.file.set_len(whole_bytes).with_context(told)?;
-    file.file.seek(SeekFrom::End(0)).with_context(told)?;
-    Ok(Resumed { file, reader, last })
 }
 
 /// Why a file that begins with `found` is not of the sweep that is `wanted`, where it is not.
 fn same_sweep(found: &Header, wanted: &Header) -> Result<(), String> {
-    let text = |header: &Header| match header.scenario == wanted.scenario {
-        true => format!("{} as it was then", header.scenario),
-        false => header.scenario.clone(),
-    };
-    let pairs = [
-        ("program version", &found.program, &wanted.program),
-        ("seeds", &found.seeds.to_string(), &wanted.seeds.to_string()),
-        ("until", &found.until.to_string(), &wanted.until.to_string()),
-        ("shard", &found.shard.to_string(), &wanted.shard.to_string()),
-    ]
-    .map(|(what, found, wanted)| (what, found.clone(), wanted.clone()));
-    if found.scenario_hash != wanted.scenario_hash || found.scenario != wanted.scenario {
-        return Err(format!(
-            "this is a sweep of {}, not of {}",
-            text(found),
-            wanted.scenario
-        ));
+    if found.scenario_hash != wanted.scenario_hash {
+        if found.scenario != wanted.scenario {
+            return Err(format!(
+                "this is a sweep of {}, not of {}",
+                found.scenario, wanted.scenario
+            ));
+        }
+        if found.expectations != wanted.expectations {
+            return Err(format!(
+                "this sweep used a version of {} with other expectations",
+                found.scenario
+            ));
+        }
     }
+    let pairs = [
+        (
+            "program version",
+            found.program.clone(),
+            wanted.program.clone(),
+        ),
+        ("seeds", found.seeds.to_string(), wanted.seeds.to_string()),
+        ("until", found.until.to_string(), wanted.until.to_string()),
+        ("shard", found.shard.to_string(), wanted.shard.to_string()),
+    ];
     match pairs.into_iter().find(|(_, found, wanted)| found != wanted) {
         Some((what, found, wanted)) => {
             Err(format!("this is a sweep with {what} {found}, not {wanted}"))
@@ -153,6 +143,72 @@ impl LineFile {
             file,
             path: path.to_owned(),
         })
+    }
+
+    /// Its lines, from the beginning.
+    pub(super) fn lines(&mut self) -> anyhow::Result<Lines> {
+        let told = || format!("can't read {}", self.path.display());
+        self.file.rewind().with_context(told)?;
+        Ok(Lines::new(
+            &self.path,
+            self.file.try_clone().with_context(told)?,
+        ))
+    }
+
+    /// Reads it as a file of the sweep that `header` describes. Every whole line goes to `each`.
+    pub(super) fn read(
+        mut self,
+        header: &Header,
+        mut each: impl FnMut(&Line),
+    ) -> anyhow::Result<Resumed> {
+        let mut lines = self.lines()?;
+        let first = lines.next()?;
+        let Some(first) = first.as_ref().filter(|first| first.is_whole) else {
+            // The header itself is torn, so nothing was done yet. A file that was named by mistake is left alone.
+            if first.is_some_and(|torn| !header.to_json().starts_with(torn.valid_prefix())) {
+                bail!(
+                    "{}: this is not the header of a sweep's file",
+                    lines.place()
+                );
+            }
+            self.begin(header)?;
+            return Ok(Resumed {
+                whole_bytes: self.file.stream_position()?,
+                file: self,
+                reader: Reader::new(header.clone()),
+                last: None,
+            });
+        };
+        let found = lines.told(&first.text)?;
+        same_sweep(&found, header).map_err(|why| anyhow::anyhow!("{}: {why}", lines.place()))?;
+        let mut reader = Reader::new(found);
+        let (mut whole_bytes, mut last) = (lines.bytes, None);
+        // A line without its end is torn, even where nothing but the end is missing.
+        while let Some(raw) = lines.next()?.filter(|raw| raw.is_whole) {
+            let line = match reader.take(&raw.text) {
+                Ok(line) => line,
+                // A torn line may have got its end from a file system that filled it up.
+                Err(_) if lines.is_at_end()? && Line::from_json(&raw.text).is_err() => break,
+                Err(why) => bail!("{}: {why}", lines.place()),
+            };
+            each(&line);
+            (whole_bytes, last) = (lines.bytes, Some((lines.number, line)));
+        }
+        Ok(Resumed {
+            file: self,
+            reader,
+            last,
+            whole_bytes,
+        })
+    }
+
+    /// Replaces its contents. If this is interrupted, the file can still be resumed.
+    pub(super) fn replace(&mut self, mut contents: File) -> anyhow::Result<()> {
+        let told = || format!("can't write {}", self.path.display());
+        self.file.set_len(0).with_context(told)?;
+        self.file.rewind().with_context(told)?;
+        io::copy(&mut contents, &mut self.file).with_context(told)?;
+        Ok(())
     }
 
     /// Empties it, and writes the header.
@@ -192,14 +248,21 @@ pub(super) struct Lines {
 pub(super) struct RawLine {
     /// Without its end.
     pub(super) text: String,
-    /// From 1.
-    pub(super) number: u64,
     /// Whether it has its end, or the file ended in the middle of it.
     pub(super) is_whole: bool,
 }
 
+impl RawLine {
+    /// The text without a last character that was torn in two.
+    fn valid_prefix(&self) -> &str {
+        let rest = self.text.strip_suffix(char::REPLACEMENT_CHARACTER);
+        rest.filter(|rest| !rest.is_empty()).unwrap_or(&self.text)
+    }
+}
+
 impl Lines {
-    fn new(path: &Path, file: File) -> Self {
+    /// `path` is the file's name in messages.
+    pub(super) fn new(path: &Path, file: File) -> Self {
         Self {
             path: path.to_owned(),
             file: BufReader::with_capacity(1 << 16, file),
@@ -235,11 +298,38 @@ impl Lines {
                 self.number
             );
         }
+        bytes.pop_if(|last| is_whole && *last == b'\r');
         Ok(Some(RawLine {
             text: String::from_utf8_lossy(&bytes).into_owned(),
-            number: self.number,
             is_whole,
         }))
+    }
+
+    /// The next line of a finished file, as text and checked by `reader`; `None` after the last.
+    ///
+    /// # Errors
+    /// If the line is wrong or torn, or the file ends before its sweep does.
+    pub(super) fn next_checked(
+        &mut self,
+        reader: &mut Reader,
+    ) -> anyhow::Result<Option<(String, Line)>> {
+        let checked = match self.next()? {
+            None => merge::missing(reader).map_or(Ok(None), Err),
+            Some(raw) if raw.is_whole => reader.take(&raw.text).map(|line| Some((raw.text, line))),
+            Some(_) => {
+                Err("the file ends in the middle of a line: continue it with --resume".to_owned())
+            }
+        };
+        checked.map_err(|why| anyhow::anyhow!("{}: {why}", self.place()))
+    }
+
+    pub(super) fn path(&self) -> &Path {
+        &self.path
+    }
+
+    /// The file and the number of the line that was read last.
+    pub(super) fn place(&self) -> String {
+        format!("{}:{}", self.path.display(), self.number)
     }
 
     /// Whether nothing follows.

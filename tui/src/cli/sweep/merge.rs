@@ -3,11 +3,15 @@
 use std::io;
 use std::path::PathBuf;
 
-use anyhow::bail;
-use seedbed_scenarios::sweep::{Header, Line, Reader, Tally, Until, merge};
+use anyhow::{Context, ensure};
+use seedbed_scenarios::file::Scenario;
+use seedbed_scenarios::sweep::{Header, Reader, Repeat, Tally, Until, merge};
 
 use super::file::Lines;
+use super::runner::Runner;
 use crate::cli::output::OutputFile;
+use crate::cli::source::Source;
+use crate::cli::workers;
 
 /// A file of lines, its header read.
 struct Part {
@@ -30,8 +34,14 @@ pub(super) fn merge_files(paths: &[PathBuf], out: Option<&OutputFile>) -> anyhow
             lines,
         });
     }
-    let names = parts.iter().map(|p| (p.name.clone(), p.header.clone()));
-    let plan = merge::plan(&names.collect::<Vec<_>>())?;
+    let plan = match plan(&parts) {
+        Ok(plan) => plan,
+        Err(refused) if has_several_versions(&parts) => {
+            update(&mut parts).context(refused)?;
+            plan(&parts)?
+        }
+        Err(refused) => return Err(refused.into()),
+    };
     let mut tally = Tally::new(plan.whole.clone());
     let Some(out) = out else {
         copy(&plan, &mut parts, &mut tally, &mut |_| Ok(()))?;
@@ -60,6 +70,69 @@ pub(super) fn merge_files(paths: &[PathBuf], out: Option<&OutputFile>) -> anyhow
     }
 }
 
+fn plan(parts: &[Part]) -> Result<merge::Plan, merge::Refused> {
+    let headers: Vec<_> = parts
+        .iter()
+        .map(|it| (it.name.clone(), it.header.clone()))
+        .collect();
+    merge::plan(&headers)
+}
+
+/// Whether the files have different hashes, but the same scenario name and expectations.
+fn has_several_versions(parts: &[Part]) -> bool {
+    let first = &parts[0].header;
+    let mut headers = parts.iter().map(|it| &it.header);
+    headers
+        .clone()
+        .any(|it| it.scenario_hash != first.scenario_hash)
+        && headers.all(|it| it.scenario == first.scenario && it.expectations == first.expectations)
+}
+
+/// Reruns each file whose hash is not that of the scenario as it is today, and continues with the new lines.
+fn update(parts: &mut [Part]) -> anyhow::Result<()> {
+    let first = &parts[0].header;
+    let (text, scenario) = find_scenario(parts).with_context(|| {
+        format!(
+            "their runs can't be compared, because {} can't be read here",
+            first.scenario
+        )
+    })?;
+    let current = Header::new(&first.scenario, &text, &scenario, first.seeds, first.until);
+    ensure!(
+        current.expectations == first.expectations,
+        "its expectations have changed since"
+    );
+    let runner = Runner {
+        scenario: &scenario,
+        jobs: workers::count(None),
+        repeat: Repeat::Once,
+    };
+    for part in parts
+        .iter_mut()
+        .filter(|it| it.header.scenario_hash != current.scenario_hash)
+    {
+        part.header.scenario_hash.clone_from(&current.scenario_hash);
+        let contents = runner.rerun(&part.header, part.header.own_seeds(), &mut part.lines)?;
+        part.lines = Lines::new(part.lines.path(), contents);
+        part.lines.header()?;
+    }
+    Ok(())
+}
+
+/// The scenario that the files name, and its text: from the catalog, the working directory, or the folder of one of the files.
+fn find_scenario(parts: &[Part]) -> Option<(String, Scenario)> {
+    let name = &parts[0].header.scenario;
+    let beside = parts
+        .iter()
+        .map(|it| Source::File(it.lines.path().with_file_name("").join(name)));
+    Source::find(name)
+        .into_iter()
+        .chain(beside)
+        // The name comes from a file, and reading a pipe or a device might never end.
+        .filter(|source| !matches!(source, Source::File(path) if !path.is_file()))
+        .find_map(|source| source.read().ok())
+}
+
 fn copy(
     plan: &merge::Plan,
     parts: &mut [Part],
@@ -71,28 +144,13 @@ fn copy(
     for index in &plan.order {
         let part = &mut parts[*index];
         let mut reader = Reader::new(part.header.clone());
-        let mut number = 1;
-        while let Some(raw) = part.lines.next()? {
-            number = raw.number;
-            if !raw.is_whole {
-                bail!(
-                    "{}:{number}: the file ends in the middle of a line: continue it with --resume",
-                    part.name
-                );
-            }
-            let line: Line = match reader.take(&raw.text) {
-                Ok(line) => line,
-                Err(why) => bail!("{}:{number}: {why}", part.name),
-            };
+        while let Some((text, line)) = part.lines.next_checked(&mut reader)? {
             // Later shards could not know that an earlier one would find the first; they are checked all the same.
             if !is_enough {
-                emit(&raw.text)?;
+                emit(&text)?;
                 tally.add(&line);
             }
             is_enough |= plan.whole.until == Until::First && line.failing;
-        }
-        if let Some(why) = merge::missing(&reader) {
-            bail!("{}:{number}: {why}", part.name);
         }
     }
     Ok(())

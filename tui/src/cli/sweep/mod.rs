@@ -5,22 +5,22 @@
 
 mod file;
 mod merge;
+mod runner;
 
 use std::num::NonZeroUsize;
 use std::path::PathBuf;
 
-use anyhow::bail;
+use anyhow::{Context, bail};
 use seedbed_scenarios::session::determinism::Difference;
-use seedbed_scenarios::session::{self, Keep};
-use seedbed_scenarios::sweep::{self, Header, Opener, Ran, Repeat, Seeds, Shard, Tally, Until};
-use seedbed_sim::Seed;
+use seedbed_scenarios::sweep::{Header, Ran, Repeat, Seeds, Shard, Tally, Until};
 
-use super::arguments::Format;
+use super::arguments::{Format, wildcards};
 use super::exit::Exit;
 use super::output::{OutputFile, print_as, tell};
-use super::progress;
 use super::source::Source;
-use file::{LineFile, Resumed};
+use super::{progress, workers};
+use file::LineFile;
+use runner::Runner;
 
 /// What was asked for.
 #[derive(Debug)]
@@ -57,10 +57,15 @@ pub(super) fn sweep(request: &Request) -> anyhow::Result<Exit> {
     let (text, scenario) = source.read()?;
     let mut header = Header::new(&name, &text, &scenario, request.seeds, request.until);
     header.shard = request.shard.unwrap_or(Shard::WHOLE);
-    let open = |seed| session::open(&name, scenario.clone(), Seed(seed), Keep::Digest);
 
     let mut tally = Tally::new(header.clone());
-    let begun = begin(request, &header, &mut tally, &open)?;
+    let jobs = workers::count(request.jobs);
+    let runner = Runner {
+        scenario: &scenario,
+        jobs,
+        repeat: request.repeat,
+    };
+    let begun = begin(request, &header, &text, &mut tally, &runner)?;
     let rest = Seeds {
         from: begun.next_seed,
         to: header.own_seeds().to,
@@ -68,7 +73,6 @@ pub(super) fn sweep(request: &Request) -> anyhow::Result<Exit> {
     let mut out = begun.file;
     let mut difference: Option<(u64, Box<Difference>)> = None;
     if !begun.is_complete {
-        let jobs = super::workers::count(request.jobs);
         let bar = progress::bar(
             header.own_seeds().count(),
             rest.from - header.own_seeds().from,
@@ -88,8 +92,8 @@ pub(super) fn sweep(request: &Request) -> anyhow::Result<Exit> {
             }
             Ok(())
         };
-        let run = |seed| sweep::run(seed, &open, request.repeat);
-        let swept = super::workers::run_all((rest, header.until), jobs, run, take);
+        let run = |seed| runner.run(&header, seed);
+        let swept = workers::run_all((rest, header.until), jobs, run, take);
         bar.finish_and_clear();
         swept?;
     }
@@ -112,8 +116,9 @@ struct Begun {
 fn begin(
     request: &Request,
     header: &Header,
+    scenario_text: &str,
     tally: &mut Tally,
-    open: &impl Opener,
+    runner: &Runner<'_>,
 ) -> anyhow::Result<Begun> {
     let own = header.own_seeds();
     let from_the_beginning = |file| Begun {
@@ -129,21 +134,42 @@ fn begin(
         let file = file::create(path, header, replace)?;
         return Ok(from_the_beginning(Some(file)));
     }
-    let Resumed { file, reader, last } = file::resume(path, header, |line| tally.add(line))?;
-    if let Some((number, text)) = last {
-        // The version does not change with every change of the program, but what a seed gives may.
-        let seed = reader.next_seed() - 1;
-        if sweep::run(seed, open, Repeat::Once).line.to_json() != text {
+    let mut resumed = file::resume(path, header, |line| tally.add(line))?;
+    let found = resumed.reader.header();
+    let is_same_scenario =
+        found.scenario_hash == header.scenario_hash || found.hashes_text(scenario_text);
+    let mut is_current = is_same_scenario;
+    // The version does not change with every change of the program, but what a seed gives may.
+    if is_same_scenario && let Some((number, recorded)) = &resumed.last {
+        let line = runner.run(header, recorded.seed).line;
+        if line.digest != recorded.digest {
             bail!(
-                "{}:{number}: seed {seed} no longer gives the recorded result: the program has changed; --force starts over",
-                path.display()
+                "{}:{number}: seed {} no longer gives the recorded result: the program has changed; --force starts over",
+                path.display(),
+                line.seed
             );
         }
+        // The same run has other verdicts or measures if those have been corrected.
+        is_current = line == *recorded;
+    }
+    if !is_current {
+        let recorded_seeds = Seeds {
+            from: own.from,
+            to: resumed.reader.next_seed(),
+        };
+        let mut lines = resumed.file.lines()?;
+        lines.header()?;
+        let contents = runner.rerun(header, recorded_seeds, &mut lines).with_context(|| {
+            format!("{}:1: this sweep used a different version of {} or of the program (--force starts over)", path.display(), header.scenario)
+        })?;
+        resumed.file.replace(contents)?;
+        *tally = Tally::new(header.clone());
+        resumed = resumed.file.read(header, |line| tally.add(line))?;
     }
     Ok(Begun {
-        file: Some(file),
-        next_seed: reader.next_seed(),
-        is_complete: reader.is_complete(),
+        next_seed: resumed.reader.next_seed(),
+        is_complete: resumed.reader.is_complete(),
+        file: Some(resumed.into_file()?),
     })
 }
 
@@ -153,7 +179,7 @@ pub(super) fn merge(
     out: Option<&OutputFile>,
     format: Format,
 ) -> anyhow::Result<Exit> {
-    finish(&merge::merge_files(paths, out)?, format)
+    finish(&merge::merge_files(&wildcards::expand(paths), out)?, format)
 }
 
 fn finish(tally: &Tally, format: Format) -> anyhow::Result<Exit> {

@@ -1,0 +1,88 @@
+//! Runs the seeds of a sweep, and reruns those of a file to prove that a scenario still gives the recorded runs.
+//!
+//! A header's hash can differ although the scenario means the same: older files hash the scenario's text, which may have been reworded.
+//! The hash cannot decide that, but the digests of the runs can. The lines are computed afresh, so the result is exactly the file that
+//! this program would have written.
+
+use std::fs::File;
+use std::io::{BufWriter, Seek, Write};
+
+use anyhow::{Context, bail};
+use seedbed_scenarios::file::Scenario;
+use seedbed_scenarios::session::{self, Keep};
+use seedbed_scenarios::sweep::{self, Header, Ran, Reader, Repeat, Seeds};
+use seedbed_sim::Seed;
+
+use super::file::Lines;
+use crate::cli::output::tell;
+use crate::cli::{progress, workers};
+
+/// A scenario, and how to run it.
+pub(super) struct Runner<'a> {
+    pub(super) scenario: &'a Scenario,
+    pub(super) jobs: usize,
+    pub(super) repeat: Repeat,
+}
+
+impl Runner<'_> {
+    pub(super) fn run(&self, header: &Header, seed: u64) -> Ran {
+        let open = |seed| {
+            session::open(
+                &header.scenario,
+                self.scenario.clone(),
+                Seed(seed),
+                Keep::Digest,
+            )
+        };
+        sweep::run(seed, &open, self.repeat)
+    }
+
+    /// Reruns `seeds`, whose lines are next in `recorded`. Returns a temporary file with `header` and the new lines, at its start.
+    ///
+    /// # Errors
+    /// If a line is missing or invalid, or a run has another digest than its line.
+    pub(super) fn rerun(
+        &self,
+        header: &Header,
+        seeds: Seeds,
+        recorded: &mut Lines,
+    ) -> anyhow::Result<File> {
+        const CANT_WRITE: &str = "can't write a temporary file";
+        let mut out = BufWriter::new(tempfile::tempfile().context(CANT_WRITE)?);
+        writeln!(out, "{}", header.to_json()).context(CANT_WRITE)?;
+        let mut reader = Reader::new(header.clone());
+        let bar = progress::bar(seeds.count(), 0);
+        let take = |ran: Ran| {
+            // A recorded sweep can end earlier only at a seed that failed, and that no longer does.
+            let Some((_, line)) = recorded.next_checked(&mut reader)? else {
+                bail!(
+                    "{}: this seed no longer fails: continue the file with --resume",
+                    recorded.place()
+                );
+            };
+            if line.digest != ran.line.digest {
+                bail!(
+                    "{}: seed {} no longer gives the recorded run",
+                    recorded.place(),
+                    line.seed
+                );
+            }
+            bar.inc(1);
+            writeln!(out, "{}", ran.line.to_json()).context(CANT_WRITE)
+        };
+        let run = |seed| self.run(header, seed);
+        let compared = workers::run_all((seeds, header.until), self.jobs, run, take);
+        bar.finish_and_clear();
+        compared?;
+        if bar.position() > 0 {
+            tell(&format!(
+                "note: {} comes from another version of {} or of Seedbed; its seeds were rerun, and gave the same runs",
+                recorded.path().display(),
+                header.scenario
+            ));
+        }
+        let mut file = out.into_inner().context(CANT_WRITE)?;
+        file.rewind().context(CANT_WRITE)?;
+        Ok(file)
+    }
+}
