@@ -8,6 +8,7 @@ use super::near::{alternatives, nearest, quoted};
 use super::reader::{Table, Value};
 use super::synonyms::meant;
 use crate::bounds::{self, Bound, MeasureEntry, Measured, Subject, Unit};
+use crate::measures::Access;
 
 /// Counts, and thousandths, are at most so large.
 const NUMBER_MAX: u64 = 1_000_000_000_000_000;
@@ -103,6 +104,13 @@ fn read_subject(
     loads: &[Load],
 ) -> Option<Subject> {
     match entry.of {
+        Measured::Run(_) if entry.measures_outages() => Some(match read_access(table) {
+            Some(access) => Subject::Operations {
+                function: Some(access.noun()),
+                load: None,
+            },
+            None => Subject::Run,
+        }),
         Measured::Run(_) => Some(Subject::Run),
         Measured::Replica(_) => {
             let node = table.required("node", "the replica that is measured")?;
@@ -113,6 +121,12 @@ fn read_subject(
             load: table.or("load", None, |value| read_load(value, loads).map(Some)),
         }),
     }
+}
+
+/// The `operation` of an expectation about availability.
+pub(super) fn read_access(table: &Table<'_>) -> Option<Access> {
+    let accesses = [("read", Access::Reads), ("write", Access::Writes)];
+    table.or("operation", None, |value| value.one_of(&accesses).map(Some))
 }
 
 fn read_replica(value: &Value<'_>, names: &Names) -> Option<String> {

@@ -34,11 +34,26 @@ impl ExpectationReport {
     }
 
     fn with_finding(&self) -> String {
+        let expect = readable(&self.expect);
         match &self.measured {
-            Some(measured) => format!("{}; it is {measured}", self.expect),
-            None if self.found.is_empty() || self.met == Some(true) => self.expect.clone(),
-            None => format!("{}; found: {}", self.expect, self.found),
+            Some(measured) => format!("{expect}; it is {measured}"),
+            None if self.found.is_empty() || self.met == Some(true) => expect,
+            None => format!("{expect}; found: {}", self.found),
         }
+    }
+}
+
+/// An expectation as text shows it. JSON and sweep files identify it by its original form, which can stutter.
+fn readable(expect: &str) -> String {
+    let Some((measure, subject)) = expect.split_once(" of ") else {
+        return expect.to_owned();
+    };
+    if measure == "operations" {
+        format!("the number of {subject}")
+    } else if subject.split(' ').next() == Some(measure) {
+        format!("{measure} of the replica named {subject}")
+    } else {
+        expect.to_owned()
     }
 }
 

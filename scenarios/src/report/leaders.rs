@@ -260,7 +260,7 @@ pub(super) fn failovers(out: &mut Page, report: &Report) {
             out.paragraph("  parked       ", &parked(failover));
         }
         if failover.two_led_ms > 0.0 {
-            let words = format!("{} at once", length(failover.two_led_ms));
+            let words = format!("for {}", length(failover.two_led_ms));
             out.paragraph("  two leaders  ", &words);
         }
         if let Some(mode) = &failover.mode {
@@ -288,8 +288,8 @@ fn outage(failover: &FailoverReport) -> String {
     let elected = clock(failover.elected_ms);
     let suspected = failover.suspected_ms;
     let how = match suspected {
-        Some(at) => format!("suspected at {}, elected at {elected}", clock(at)),
-        None => format!("elected at {elected}"),
+        Some(at) => format!("failover began at {}, new leader at {elected}", clock(at)),
+        None => format!("new leader at {elected}"),
     };
     match (
         failover.outage_from_ms,
@@ -304,7 +304,7 @@ fn outage(failover: &FailoverReport) -> String {
                 clock(to)
             )
         }
-        (Some(_), ..) => format!("no time without a leader: the old one kept serving; {how}"),
+        (Some(_), ..) => format!("none, because the old leader kept acknowledging writes; {how}"),
         _ => format!("not over: the new leader never acknowledged anything; {how}"),
     }
 }
@@ -322,8 +322,9 @@ fn lost(failover: &FailoverReport) -> String {
         _ => String::new(),
     };
     format!(
-        "{}, the first at {}{window}",
+        "{}, {}at {}{window}",
         plural(failover.lost, "acknowledged update"),
+        if failover.lost == 1 { "" } else { "the first " },
         clock(from)
     )
 }

@@ -88,6 +88,8 @@ impl<'a> Excerpt<'a> {
         let mut ranked: Vec<(usize, usize)> = Vec::new();
         for (index, line) in story.iter().enumerate() {
             let earlier = seen.entry(&line.topic).or_default();
+            // A fault that keeps recurring is condensed even in a short story.
+            is_shown[index] &= line.source != Source::Fault || *earlier < limits.repetitions;
             if index + 1 == story.len() {
                 ranked.push((0, index));
             } else if *earlier < limits.repetitions {

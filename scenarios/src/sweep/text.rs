@@ -5,8 +5,8 @@ use seedbed_sim::Span;
 use super::{Rate, Shortest, SpreadRow, Summary, Until, replay_command};
 use crate::measures::grouped;
 use crate::report::text::{
-    CLIENT_OUTAGES, COLUMNS, FAILOVER_OUTAGES, line, measure_title, pad, paragraph, section,
-    shorten, width,
+    CLIENT_OUTAGES, COLUMNS, FAILOVER_OUTAGES, line, measure_title, pad, paragraph, plural,
+    section, shorten, width,
 };
 
 pub(super) fn render(summary: &Summary) -> String {
@@ -25,10 +25,7 @@ fn head(out: &mut String, summary: &Summary) {
         "{}, seeds {}: {}",
         summary.scenario,
         summary.seeds,
-        match summary.failing.count {
-            0 => format!("none of {} runs fails", grouped(summary.runs)),
-            count => format!("{} of {} runs fail", grouped(count), grouped(summary.runs)),
-        }
+        finding(summary)
     );
     paragraph(out, "", &title);
     line(out, &"=".repeat(width(&title).min(COLUMNS)));
@@ -47,14 +44,7 @@ fn head(out: &mut String, summary: &Summary) {
         )
     };
     let rows = [
-        (
-            "failing",
-            format!(
-                "{} ({})",
-                percent(summary.failing.share),
-                interval(&summary.failing)
-            ),
-        ),
+        ("failing", failing(summary)),
         ("events", grouped(totals.events)),
         (
             "virtual time",
@@ -77,11 +67,56 @@ fn head(out: &mut String, summary: &Summary) {
     outages(out, summary);
 }
 
+/// How often the anomaly occurred: the most frequent violation, preferring one that the scenario says should not occur, and then
+/// one that it expects.
+fn finding(summary: &Summary) -> String {
+    let is_expected = |check: &str, verdict: &str| {
+        let expect = format!("{check} {verdict}");
+        summary.expectations.iter().any(|it| it.expect == expect)
+    };
+    let anomaly = summary
+        .verdicts
+        .iter()
+        .filter(|it| it.violated.count > 0 || is_expected(&it.check, "is violated"))
+        // Of equals, the first one wins.
+        .rev()
+        .max_by_key(|it| {
+            let is_expected = |verdict| it.violated.count > 0 && is_expected(&it.check, verdict);
+            (
+                is_expected("holds"),
+                is_expected("is violated"),
+                it.violated.count,
+            )
+        });
+    match (anomaly, summary.failing.count) {
+        (Some(row), _) => {
+            let count = row.violated.count;
+            format!("{} violated {}", runs(count, summary.runs), row.check)
+        }
+        (None, 0) => format!("no violation in {}", plural(summary.runs, "run")),
+        (None, count) => format!("{} missed an expectation", runs(count, summary.runs)),
+    }
+}
+
+fn failing(summary: &Summary) -> String {
+    let rate = &summary.failing;
+    format!(
+        "{} missed an expectation: {} ({})",
+        runs(rate.count, summary.runs),
+        percent(rate.share),
+        interval(rate)
+    )
+}
+
+fn runs(count: u64, of: u64) -> String {
+    format!("{} of {}", grouped(count), plural(of, "run"))
+}
+
 fn outages(out: &mut String, summary: &Summary) {
     let of_clients = match summary.totals.outages {
         0 => "none".to_owned(),
         count => format!(
-            "{}, together {}",
+            "{}, {} in total",
             grouped(count),
             Span::from_nanos(summary.totals.unavailable_ns)
         ),
@@ -110,7 +145,7 @@ fn outages(out: &mut String, summary: &Summary) {
 
 fn part(count: u64, of: u64, what: &str) -> String {
     if of == 0 {
-        return format!("no {what} to judge by");
+        return format!("not measured: there were no {what}");
     }
     let share = percent(count as f64 / of as f64);
     format!("{} of {} {what} ({share})", grouped(count), grouped(of))
@@ -158,7 +193,7 @@ fn expectations(out: &mut String, summary: &Summary) {
     for row in &summary.expectations {
         let unmet = match row.unmet.count {
             0 => format!(
-                "met in all {} runs; unmet in {}",
+                "met in all {} runs, so its failure rate is {}",
                 grouped(row.unmet.of),
                 interval(&row.unmet)
             ),
@@ -245,6 +280,9 @@ fn singular(unit: &str) -> &str {
 }
 
 fn millis(nanos: u64) -> String {
+    if Span::from_nanos(nanos) >= Span::LONG {
+        return Span::from_nanos(nanos).to_string();
+    }
     let micros = nanos.div_ceil(1_000);
     format!("{}.{:03} ms", grouped(micros / 1_000), micros % 1_000)
 }

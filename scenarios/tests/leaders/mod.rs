@@ -180,7 +180,7 @@ fn a_report_says_that_an_arbiter_waits_for_half_of_the_replicas() {
     let cluster = "acknowledgement = \"any\"\nclient_timeout = \"5s\"";
     let report = run(&scenario(cluster, &tables), 1);
     let waits_for = report.vacancies.iter().map(|it| it.waits_for.as_str());
-    let expected = "1 of 3 replicas answered, and with fewer than 2 it may be cut off itself";
+    let expected = "1 of 3 replicas answered, but it needs 2 to be sure that it is not cut off";
     assert!(
         waits_for.clone().any(|it| it == expected),
         "{:?}",
@@ -290,7 +290,7 @@ fn without_a_bound_on_its_lag_a_stale_standby_leads_and_a_write_is_lost() {
     let report = run(&text, 1);
     assert_eq!(report.failovers[0].lost, 1, "{}", report.to_text());
     let report = run(crate::runs::text("failover/stale-standby"), 1);
-    let expected = "follower-1 is more than 1 s behind, and people have to decide";
+    let expected = "follower-1 is more than 1 s behind, so an operator has to decide";
     assert_eq!(report.vacancies[0].waits_for, expected);
     // Who lags by less than that leads.
     let text = changed(

@@ -170,6 +170,13 @@ impl Inspect for Replica {
         Some(self.state.positions(&self.log))
     }
 
+    fn progress(&self) -> inspect::Progress {
+        inspect::Progress {
+            appended_bytes: self.log.appended_bytes(),
+            leads: None,
+        }
+    }
+
     fn following(&self) -> Option<inspect::Following> {
         Some(inspect::Following {
             upstream: self.upstream.as_ref().map(|it| it.node),

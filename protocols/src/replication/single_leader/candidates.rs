@@ -259,7 +259,7 @@ impl Vacancy {
                 replicas,
                 wanted,
             } => format!(
-                "{answered} of {replicas} replicas answered, and with fewer than {wanted} it may be cut off itself"
+                "{answered} of {replicas} replicas answered, but it needs {wanted} to be sure that it is not cut off"
             ),
             Self::MayLackWrites {
                 answered,
@@ -296,7 +296,7 @@ impl Vacancy {
                 name(*candidate)
             ),
             Self::TooFarBehind { candidate, lag_max } => format!(
-                "{} is more than {lag_max} behind, and people have to decide",
+                "{} is more than {lag_max} behind, so an operator has to decide",
                 name(*candidate)
             ),
         }

@@ -58,6 +58,8 @@ pub(super) struct Core {
     calls: BTreeMap<NodeId, Call>,
     /// The last slice of the engine's own work was done after this transaction.
     maintained: LogIndex,
+    /// The size of the records that it has logged since it started. An engine's own log has no records.
+    logged_bytes: u64,
     start: StartStatus,
 }
 
@@ -143,6 +145,13 @@ impl Inspect for Replica {
         })
     }
 
+    fn progress(&self) -> inspect::Progress {
+        inspect::Progress {
+            appended_bytes: self.core.logged_bytes,
+            leads: None,
+        }
+    }
+
     fn status(&self) -> Status {
         let (role, doing) = match &self.role {
             Role::Leader(leader) => (inspect::Role::Leader, leader.doing(&self.core)),
@@ -183,6 +192,7 @@ impl Core {
             config: config.clone(),
             position: LogIndex::ZERO,
             calls: BTreeMap::new(),
+            logged_bytes: 0,
             maintained: LogIndex::ZERO,
             start: StartStatus {
                 engine: store.recovery.clone(),
@@ -328,6 +338,7 @@ impl Core {
         }
         if let Some(record) = logged.record {
             let bytes = record.encoded().len() as u64;
+            self.logged_bytes += bytes;
             let record = Arc::new(record);
             cx.note(Note::Logged {
                 position,

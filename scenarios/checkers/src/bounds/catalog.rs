@@ -4,7 +4,7 @@ use super::{
     LogSeen, LsmSeen, MeasureEntry, ReplicaSeen, RunSeen, StartSeen, StorageSeen, TreeSeen, Unit,
 };
 use crate::failovers::Failover;
-use crate::measures::{self, Staleness};
+use crate::measures::{self, Availability, Outage, Staleness};
 use seedbed_sim::Span;
 
 use Measured::{Operations, Replica, Run};
@@ -89,18 +89,18 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
     time(
         "longest-outage",
-        "the longest period in which clients tried and none was served",
-        Run(|run| Some(measures::availability(run.history).longest_outage_ns)),
+        "the longest period in which clients tried and none was served, or all their reads or all their writes failed",
+        Run(|run| Some(availability(run).longest_outage_ns)),
     ),
     count(
         "outages",
         "the number of such periods",
-        Run(|run| Some(measures::availability(run.history).outages)),
+        Run(|run| Some(availability(run).outages)),
     ),
     time(
         "unavailable-time",
         "the total length of all outages",
-        Run(|run| Some(measures::availability(run.history).unavailable_ns)),
+        Run(|run| Some(availability(run).unavailable_ns)),
     ),
     count(
         "unserved-operations",
@@ -401,6 +401,21 @@ pub const CATALOG: &[MeasureEntry] = &[
         Replica(|it| start(it, |it| it.replayed)),
     ),
 ];
+
+/// How a measure of outages is taken from those of reads or of writes alone; `None` for every other measure.
+pub(super) fn of_availability(name: &str) -> Option<fn(Availability) -> u64> {
+    match name {
+        "longest-outage" => Some(|it| it.longest_outage_ns),
+        "outages" => Some(|it| it.outages),
+        "unavailable-time" => Some(|it| it.unavailable_ns),
+        _ => None,
+    }
+}
+
+fn availability(run: &RunSeen<'_>) -> Availability {
+    let outages = measures::all_outages(run.history).into_iter();
+    Availability::of(&outages.map(|(outage, _)| outage).collect::<Vec<Outage>>())
+}
 
 /// `number` in thousandths of `of`.
 fn thousandths(number: u64, of: u64) -> Option<u64> {

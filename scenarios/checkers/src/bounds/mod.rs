@@ -9,6 +9,7 @@
 //!   measure = "written-bytes", node = "btree", at_least = 2.0, times_that_of = "lsm"       … beside another's
 //!   measure = "latency-p99", operation = "write", load = "fill", at_most = "5ms"           of what clients waited for
 //!   measure = "longest-outage", at_most = "200ms"                                          of the whole run
+//!   measure = "longest-outage", operation = "write", at_most = "1s"                        … of writes alone
 //! ```
 //!
 //! | of | what is looked at |
@@ -32,7 +33,7 @@ use std::fmt;
 
 use seedbed_sim::Span;
 
-use crate::measures::grouped;
+use crate::measures::{Access, availability_of, grouped};
 
 pub use catalog::{CATALOG, Measured, find};
 pub use seen::{
@@ -51,6 +52,13 @@ pub struct MeasureEntry {
     pub unit: Unit,
     /// What it is of, and how it is taken.
     pub of: Measured,
+}
+
+impl MeasureEntry {
+    /// Whether it measures outages. Such a measure is of the run, or of [`Subject::Operations`] with `read` or `write`.
+    pub fn measures_outages(&self) -> bool {
+        catalog::of_availability(self.name).is_some()
+    }
 }
 
 /// What a measure is counted in.
@@ -236,6 +244,15 @@ fn is_within(bound: &Bound, number: u64) -> bool {
 /// # Panics
 /// When the measure is not one of such a subject.
 pub fn take(entry: &MeasureEntry, subject: &Subject, run: &RunSeen<'_>) -> Result<u64, String> {
+    if let Some(take) = catalog::of_availability(entry.name)
+        && let Subject::Operations { function, .. } = subject
+        && let Some(access) = function.and_then(Access::from_noun)
+    {
+        let was_tried = run.history.operations().any(|it| access.includes(it));
+        return was_tried
+            .then(|| take(availability_of(run.history, access)))
+            .ok_or_else(|| format!("the run had no {}", access.noun()));
+    }
     match (entry.of, subject) {
         (Measured::Run(take), _) => {
             take(run).ok_or_else(|| "it can't be measured in this run".to_owned())

@@ -8,37 +8,83 @@
 //! - `failures`: no more operations are refused, or end without anybody knowing how, while a fault holds (in a history that
 //!   does not say when faults held: at all).
 //!
+//! Reads that succeed do not excuse writes that fail, or the other way round: `outage` covers [both](all_outages). The check can also be
+//! [restricted](CatalogEntry::restricted_to) to reads or to writes, and then ignores all other operations.
+//!
 //! Judged by the history, and by [when faults held](super::Disturbance): that is decided from outside, like the
 //! operations themselves, and no replica is asked. `recovery` is not judged where nobody wrote that down. O(n log n).
 
 use seedbed_sim::{Instant, Span};
 
 use crate::history::{Operation, OperationId};
-use crate::measures::{Outage, outages};
+use crate::measures::{Access, Outage, all_outages, outages_of};
 
 use super::story::{clock, object, tell, user};
-use super::{Disturbance, Question, Ruling, Unsupported, Witness};
+use super::{CatalogEntry, Disturbance, JudgeKind, Question, Ruling, Term, Unsupported, Witness};
 
 /// No more operations of one outage are told than this.
 const TOLD_MAX: usize = 4;
 
+/// The check for reads alone and for writes alone. They are variants of one guarantee, so the catalog does not list them.
+pub(super) const RESTRICTED: &[CatalogEntry] = &[
+    CatalogEntry {
+        name: "availability-of-reads",
+        promise: "Reads are served: outages and recovery after faults stay within given limits.",
+        kind: JudgeKind::History(|question| check_only(question, Some(Access::Reads))),
+        terms: &[Term::Outage, Term::Recovery, Term::Failures],
+    },
+    CatalogEntry {
+        name: "availability-of-writes",
+        promise: "Writes are served: outages and recovery after faults stay within given limits.",
+        kind: JudgeKind::History(|question| check_only(question, Some(Access::Writes))),
+        terms: &[Term::Outage, Term::Recovery, Term::Failures],
+    },
+];
+
+impl CatalogEntry {
+    /// The same check for reads or for writes alone; `None` if it has no such variant.
+    pub fn restricted_to(&self, access: Access) -> Option<&'static Self> {
+        RESTRICTED
+            .iter()
+            .find(|it| it.restriction() == Some((self.name, access)))
+    }
+
+    /// The name of the check that this one restricts, and to which operations; `None` if it is not restricted.
+    pub fn restriction(&self) -> Option<(&'static str, Access)> {
+        let (name, nouns) = self.name.split_once("-of-")?;
+        Some((name, Access::from_noun(nouns.strip_suffix('s')?)?))
+    }
+}
+
 /// See the [module](self).
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
+    check_only(question, None)
+}
+
+fn check_only(question: &Question<'_>, access: Option<Access>) -> Result<Ruling, Unsupported> {
     let terms = question.setting.terms;
     let mut failed: Vec<&Operation> = question
         .history
         .operations()
-        .filter(|it| !it.is_ok() && it.completed.is_some())
+        .filter(|it| includes(access, it) && !it.is_ok() && it.completed.is_some())
         .collect();
     failed.sort_by_key(|it| (it.completed.as_ref().map(|it| it.at), it.id));
-    let judge = Judge { question, failed };
-    if question.history.is_empty() {
-        return Ok(Ruling::undecided("there were no requests"));
+    let judge = Judge {
+        question,
+        access,
+        failed,
+    };
+    if !question.history.operations().any(|it| includes(access, it)) {
+        return Ok(Ruling::undecided(format!(
+            "there were no {}s",
+            noun(access)
+        )));
     }
     if terms.outage.is_none() && terms.recovery.is_none() && terms.failures.is_none() {
-        let longest = outages(question.history)
+        let longest = judge
+            .all_outages()
             .iter()
-            .map(Outage::length)
+            .map(|(outage, _)| outage.length())
             .max()
             .unwrap_or_default();
         return Ok(Ruling::undecided(format!(
@@ -67,6 +113,8 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 
 struct Judge<'a> {
     question: &'a Question<'a>,
+    /// The operations that count; `None` for all.
+    access: Option<Access>,
     /// All that ended and was not served, in order of its end.
     failed: Vec<&'a Operation>,
 }
@@ -77,34 +125,50 @@ impl<'a> Judge<'a> {
     }
 
     fn outages(&self, most: Span) -> Vec<Witness> {
-        let all = outages(self.question.history);
-        let long = all.into_iter().filter(|it| it.length() > most);
-        long.map(|outage| self.too_long(outage, most)).collect()
+        self.all_outages()
+            .into_iter()
+            .filter(|(outage, _)| outage.length() > most)
+            .map(|(outage, access)| self.too_long(outage, access, most))
+            .collect()
     }
 
-    fn too_long(&self, outage: Outage, most: Span) -> Witness {
+    fn all_outages(&self) -> Vec<(Outage, Option<Access>)> {
+        let history = self.question.history;
+        match self.access {
+            Some(access) => outages_of(history, access)
+                .into_iter()
+                .map(|it| (it, self.access))
+                .collect(),
+            None => all_outages(history),
+        }
+    }
+
+    fn too_long(&self, outage: Outage, access: Option<Access>, most: Span) -> Witness {
         // Some of them may have been given up only after others were served again.
-        let within = self
-            .failed
-            .iter()
-            .filter(|it| ended(it) >= outage.from && it.intended_at <= outage.to);
+        let within = self.failed.iter().filter(|it| {
+            includes(access, it) && ended(it) >= outage.from && it.intended_at <= outage.to
+        });
         let mut within: Vec<OperationId> = within.map(|it| it.id).collect();
         if within.is_empty() {
             // The clients sat the outage out.
-            let hung =
-                self.question.history.operations().filter(|it| {
-                    it.is_ok() && it.invoked_at < outage.to && ended(it) > outage.from
-                });
+            let hung = self.question.history.operations().filter(|it| {
+                includes(access, it)
+                    && it.is_ok()
+                    && it.invoked_at < outage.to
+                    && ended(it) > outage.from
+            });
             within.extend(hung.map(|it| it.id));
         }
         let reason = format!(
-            "From {} to {} no request was served, an outage of {}; the limit is {most}: availability is violated.",
+            "From {} to {} no {} was served, an outage of {}; the limit is {most}: availability is violated.",
             outage.from,
             outage.to,
+            noun(access),
             outage.length()
         );
         let summary = format!(
-            "nobody was served for {}, with {} {} tried",
+            "{} was served for {}, with {} {} tried",
+            access.map_or_else(|| "nobody".to_owned(), |it| format!("no {}", it.noun())),
             outage.length(),
             within.len(),
             if within.len() == 1 {
@@ -211,6 +275,14 @@ impl<'a> Judge<'a> {
         let operations = [first, last].concat();
         Witness::new(history, operations, to, summary, story)
     }
+}
+
+fn includes(access: Option<Access>, operation: &Operation) -> bool {
+    access.is_none_or(|access| access.includes(operation))
+}
+
+fn noun(access: Option<Access>) -> &'static str {
+    access.map_or("request", Access::noun)
 }
 
 fn ended(operation: &Operation) -> Instant {

@@ -30,7 +30,7 @@
 //! longest of them alone. Neither is a time an outage in which nobody asks, nor one in which everything is merely slow.
 //!
 //! Reads that succeed hide an outage of writes, and the other way round. So each [`Access`] can also be measured by itself, as if the
-//! history had no other operations.
+//! history had no other operations. [`all_outages`] adds those that would otherwise stay hidden.
 //!
 //! What operators call RTO (recovery time objective) is a bound on the longest outage, as clients see it.
 
@@ -72,6 +72,13 @@ impl Access {
     /// Whether the operation is one of these.
     pub fn includes(self, operation: &Operation) -> bool {
         operation.is_update() == (self == Self::Writes)
+    }
+
+    /// The access with this [`noun`](Self::noun).
+    pub fn from_noun(noun: &str) -> Option<Self> {
+        [Self::Reads, Self::Writes]
+            .into_iter()
+            .find(|it| it.noun() == noun)
     }
 
     /// `read` or `write`.
@@ -117,6 +124,60 @@ pub fn outages(history: &History) -> Vec<Outage> {
 /// Like [`outages`], for reads or for writes alone.
 pub fn outages_of(history: &History, access: Access) -> Vec<Outage> {
     outages_among(history, Some(access))
+}
+
+/// The [`outages`], and those of reads or of writes alone that they hide, in order. O(n log n).
+///
+/// An outage of one [`Access`] is *hidden* if an operation fails or times out in it, and it is at least 100 ms longer than every
+/// outage of all operations within it. It replaces those. Writes that are only late, while reads continue, hide nothing.
+pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
+    let total: Vec<Stretch> = outages(history).into_iter().map(Stretch::from).collect();
+    let mut candidates = Vec::new();
+    for access in [Access::Reads, Access::Writes] {
+        let failed = history
+            .operations()
+            .filter(|it| access.includes(it) && !it.is_ok())
+            .filter_map(|it| {
+                let (from, to) = (it.intended_at, it.completed.as_ref()?.at);
+                Some(Stretch { from, to })
+            });
+        let failed = busy(failed.collect());
+        if failed.is_empty() {
+            continue;
+        }
+        let is_hidden = |outage: &Outage| {
+            let within = overlapping(&total, (*outage).into()).iter();
+            let longest = within.map(|it| it.length()).max().unwrap_or_default();
+            outage.length() >= longest + SILENCE
+                && !overlapping(&failed, (*outage).into()).is_empty()
+        };
+        let hidden = outages_of(history, access).into_iter().filter(is_hidden);
+        candidates.extend(hidden.map(|outage| (outage, Some(access))));
+    }
+    candidates.sort_by_key(|(outage, _)| outage.from);
+    // Of an outage of reads and one of writes that overlap, the longer one stands for both.
+    let mut all: Vec<(Outage, Option<Access>)> = Vec::new();
+    for (outage, access) in candidates {
+        match all.last_mut().filter(|(last, _)| outage.from <= last.to) {
+            Some(last) if outage.length() > last.0.length() => *last = (outage, access),
+            Some(_) => {}
+            None => all.push((outage, access)),
+        }
+    }
+    let hidden: Vec<Stretch> = all.iter().map(|(outage, _)| (*outage).into()).collect();
+    let visible = total
+        .into_iter()
+        .filter(|it| overlapping(&hidden, *it).is_empty());
+    all.extend(visible.map(|Stretch { from, to }| (Outage { from, to }, None)));
+    all.sort_by_key(|(outage, _)| outage.from);
+    all
+}
+
+/// Those of the `stretches`, which are apart and in order, that overlap or touch `other`.
+fn overlapping(stretches: &[Stretch], other: Stretch) -> &[Stretch] {
+    let first = stretches.partition_point(|it| it.to < other.from);
+    let end = stretches.partition_point(|it| it.from <= other.to);
+    &stretches[first..end]
 }
 
 fn outages_among(history: &History, access: Option<Access>) -> Vec<Outage> {
@@ -176,6 +237,12 @@ fn silences(mut answers: Vec<Instant>) -> Vec<Stretch> {
 struct Stretch {
     from: Instant,
     to: Instant,
+}
+
+impl From<Outage> for Stretch {
+    fn from(Outage { from, to }: Outage) -> Self {
+        Self { from, to }
+    }
 }
 
 impl Stretch {
@@ -292,7 +359,7 @@ fn between(silences: &[Stretch], busy: &[Stretch]) -> Vec<Stretch> {
 }
 
 impl Availability {
-    fn of(outages: &[Outage]) -> Self {
+    pub(crate) fn of(outages: &[Outage]) -> Self {
         let mut measured = Self::default();
         for outage in outages {
             measured.add(outage.length());
@@ -429,7 +496,7 @@ mod tests {
     #[test]
     fn reads_that_succeed_do_not_hide_an_outage_of_writes() {
         let mut sketch = Sketch::new();
-        for round in 0..10 {
+        for round in 0..40 {
             let refused = sketch.begin(0, write(&format!("v{round}")));
             sketch.fail(refused);
             sketch.reads(1, None);
@@ -438,9 +505,14 @@ mod tests {
             availability(&sketch.history),
             availability_of(&sketch.history, Access::Writes),
         );
-        assert_eq!((all.outages, writes.outages), (10, 1));
+        assert_eq!((all.outages, writes.outages), (40, 1));
         assert!(writes.longest_outage_ns > 30 * all.longest_outage_ns);
         assert_eq!(availability_of(&sketch.history, Access::Reads).outages, 0);
+        let of_writes = outages_of(&sketch.history, Access::Writes)[0];
+        assert_eq!(
+            all_outages(&sketch.history),
+            [(of_writes, Some(Access::Writes))]
+        );
     }
 
     #[test]

@@ -7,6 +7,8 @@
 //! Three updates in a row that all vanish in one failover are three losses, where the durability check, which looks at
 //! what replicas hold, has one proof for each replica and key.
 //!
+//! A session also counts the [words that typing clients overwrote](super::lost_words), which whole values do not reveal.
+//!
 //! Measured on the contents of replicas that are healed and at rest; else there is nothing to measure on. Counters, sets and lists
 //! are not measured either, since their values name no write. The checkers `durability` and `no-lost-update` judge those.
 

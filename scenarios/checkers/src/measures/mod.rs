@@ -25,7 +25,7 @@ mod staleness;
 mod typing;
 
 pub use availability::{
-    Access, Availability, Outage, availability, availability_of, outages, outages_of,
+    Access, Availability, Outage, all_outages, availability, availability_of, outages, outages_of,
 };
 pub use divergence::{Divergence, divergence};
 pub use loss::{Loss, loss};

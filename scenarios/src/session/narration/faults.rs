@@ -54,22 +54,36 @@ fn shared_sentence(group: &[&FaultEntry], names: &[String]) -> Option<String> {
         Fault::Crash { .. } => Some(format!("{} crash, and are down", nodes())),
         Fault::Replace { .. } => Some(format!("{} lose their disks, and are down", nodes())),
         Fault::Cut { .. } => {
-            let links: BTreeSet<(NodeId, NodeId)> = group
-                .iter()
-                .map(|it| {
-                    let link = it.fault.link()?;
-                    (link.direction == Direction::Both).then_some((link.from, link.to))
-                })
-                .collect::<Option<_>>()?;
-            let (from, to): (BTreeSet<NodeId>, BTreeSet<NodeId>) = links.iter().copied().unzip();
-            let verb = if from.len() == 1 { "is" } else { "are" };
-            (links.len() == from.len() * to.len()).then(|| {
-                let [from, to] = [from, to].map(|side| name_list(&Vec::from_iter(side), names));
-                format!("{from} {verb} cut off from {to}")
-            })
+            let [near, far] = sides_of_cuts(group)?;
+            let verb = if near.len() == 1 { "is" } else { "are" };
+            let (near, far) = (name_list(&near, names), name_list(&far, names));
+            Some(format!("{near} {verb} cut off from {far}"))
         }
         _ => None,
     }
+}
+
+/// The two sets of nodes, if the faults cut exactly the links between them, in both directions.
+fn sides_of_cuts(group: &[&FaultEntry]) -> Option<[Vec<NodeId>; 2]> {
+    let mut links = BTreeSet::new();
+    for entry in group {
+        let link = entry
+            .fault
+            .link()
+            .filter(|it| it.direction == Direction::Both)?;
+        links.extend([(link.from, link.to), (link.to, link.from)]);
+    }
+    let neighbours = |node: NodeId| -> Vec<NodeId> {
+        let from_node = links.iter().filter(|(from, _)| *from == node);
+        from_node.map(|(_, to)| *to).collect()
+    };
+    let &(first, opposite) = links.first()?;
+    let (near, far) = (neighbours(opposite), neighbours(first));
+    let is_complete = links.len() == 2 * near.len() * far.len()
+        && near
+            .iter()
+            .all(|from| far.iter().all(|to| links.contains(&(*from, *to))));
+    is_complete.then_some([near, far])
 }
 
 /// A sentence that can continue with `until …`.
@@ -92,7 +106,13 @@ fn sentence(entry: &FaultEntry, names: &[String]) -> String {
         Fault::Cut { link, .. } => format!("{} do not get through", messages(link)),
         Fault::Partition { sides, .. } => {
             let sides: Vec<String> = sides.iter().map(|side| name_list(side, names)).collect();
-            format!("a partition separates {}", sides.join(" from "))
+            match sides.as_slice() {
+                [one, other] => format!("a partition separates {one} from {other}"),
+                _ => format!(
+                    "a partition splits the network into ({})",
+                    sides.join("), (")
+                ),
+            }
         }
         Fault::Delay { link, extra } => format!("{} take {extra} longer", messages(link)),
         Fault::Jitter { link, extra } => {
