@@ -3,7 +3,7 @@
 use seedbed_sim::Span;
 use toml::de::DeTable;
 
-use super::bound::read_bound;
+use super::bound::{read_access, read_bound};
 use super::diagnostic::Problems;
 use super::fault::{kinds, read_fault};
 use super::model::{Expectation, ExpectedVerdict, Load, Protocol, Step, TimedFault, Writes};
@@ -17,6 +17,7 @@ use super::{FAULT_LINKS_MAX, FAULTS_MAX, ScenarioErrors, syntax_problem};
 use crate::bounds::Bound;
 use crate::checkers::models::{self, ModelEntry};
 use crate::checkers::{self, CatalogEntry, Level, Model, Term, Terms};
+use crate::measures::Access;
 
 /// No more expectations than this.
 const EXPECTATIONS_MAX: usize = 1_000;
@@ -142,6 +143,7 @@ pub(super) fn read_expectations(
         };
         table.depends_on("check");
         let terms = read_terms(&table, entry, doings);
+        let entry = read_restriction(&table, entry).unwrap_or(entry);
         table.finish();
         let is_same = |other: &&Expectation| other.check == entry.name && other.terms == terms;
         if all.iter().any(|other| is_same(&other)) {
@@ -160,6 +162,12 @@ pub(super) fn read_expectations(
         }
     }
     (all, bounds)
+}
+
+/// The variant of a check that `operation` selects, if the check has variants.
+fn read_restriction(table: &Table<'_>, entry: &CatalogEntry) -> Option<&'static CatalogEntry> {
+    entry.restricted_to(Access::Reads)?;
+    entry.restricted_to(read_access(table)?)
 }
 
 /// The check of this name. There are too many to list them all, unless nothing comes near.

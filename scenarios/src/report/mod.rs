@@ -22,6 +22,7 @@ mod change;
 mod clients;
 mod expectations;
 mod facts;
+mod generated;
 mod latency;
 mod leaders;
 mod narrated;
@@ -38,6 +39,7 @@ pub(crate) mod text;
 
 pub use change::ChangedRun;
 pub use facts::{CommitFacts, ExpectationFact, FaultFact, RunFacts, WriteWait};
+pub(crate) use generated::GeneratedValues;
 pub use latency::Latency;
 pub use leaders::{CommitReport, FailoverReport, ParkedReport, VacancyReport, WaitReport};
 pub use narrated::NarratedReport;

@@ -4,8 +4,8 @@ use std::ops::Deref;
 
 use serde::Serialize;
 
-use super::{Report, StoryLine, WIDTH_DEFAULT, sections, short, summary, text};
-use crate::history::History;
+use super::{GeneratedValues, Report, StoryLine, WIDTH_DEFAULT, sections, short, summary, text};
+use crate::history::{History, Operation};
 use crate::measures::{Access, Availability, availability_of};
 use crate::view::ProtocolSection;
 
@@ -26,6 +26,8 @@ pub struct NarratedReport {
     pub write_availability: Option<Availability>,
     /// Paragraphs that explain why the anomaly occurred; empty unless the caller has looked for the cause.
     pub cause: Vec<String>,
+    /// How text shows the values that loads wrote.
+    pub(crate) generated_values: GeneratedValues,
     /// The sections that the text shows. [`Report::sections`] has them as charts.
     pub protocol_sections: Vec<ProtocolSection>,
 }
@@ -49,12 +51,12 @@ struct AvailabilityAdditions {
 }
 
 impl NarratedReport {
-    /// `is_generated` says whether a load drives the session with that number.
+    /// `is_generated` says whether a load asked for an operation.
     pub(crate) fn new(
         report: Report,
         history: &History,
         story: Vec<StoryLine>,
-        is_generated: &dyn Fn(usize) -> bool,
+        is_generated: &dyn Fn(&Operation) -> bool,
     ) -> Self {
         let availability = |access: Access| {
             let was_tried = history.operations().any(|it| access.includes(it));
@@ -126,6 +128,7 @@ impl From<Report> for NarratedReport {
             read_availability: None,
             write_availability: None,
             cause: Vec::new(),
+            generated_values: GeneratedValues::default(),
         }
     }
 }

@@ -2,8 +2,8 @@
 
 use std::fmt::Write as _;
 
-use super::WIDTH_MIN;
 use super::text::{line, pad, paragraph_within, shorten, width};
+use super::{GeneratedValues, WIDTH_MIN};
 
 /// Text starts below its label if fewer columns than this are left beside the label.
 const BESIDE_LABEL_MIN: usize = 20;
@@ -19,6 +19,7 @@ pub(super) struct Page {
     text: String,
     columns: usize,
     parts: Vec<PartStart>,
+    generated_values: GeneratedValues,
 }
 
 struct PartStart {
@@ -49,8 +50,9 @@ pub(super) struct Row {
 }
 
 impl Page {
-    pub(super) fn new(columns: usize) -> Self {
+    pub(super) fn new(columns: usize, generated_values: &GeneratedValues) -> Self {
         Self {
+            generated_values: generated_values.clone(),
             text: String::new(),
             columns: columns.max(WIDTH_MIN),
             parts: Vec::new(),
@@ -110,6 +112,7 @@ impl Page {
 
     /// Wrapped text that hangs beside its label, or below it if the label leaves too little room.
     pub(super) fn paragraph(&mut self, label: &str, text: &str) {
+        let text = &self.generated_values.rename(text);
         // A word is cut only if it would not fit below the label either.
         let needed = text
             .split_whitespace()

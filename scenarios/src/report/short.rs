@@ -32,7 +32,7 @@ enum Table {
 }
 
 pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&ChangedRun>) -> Page {
-    let mut page = Page::new(columns);
+    let mut page = Page::new(columns, &report.generated_values);
     let out = &mut page;
     out.heading(&report.title, "=");
     if let Some(change) = change {

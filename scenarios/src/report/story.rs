@@ -133,8 +133,8 @@ impl<'a> Excerpt<'a> {
         }
     }
 
-    /// The times of those lines in a violation's own story that this excerpt already shows. It is empty unless the excerpt
-    /// has every operation of the proof, so that a proof is never split between two places.
+    /// The times of those lines in a violation's own story that this excerpt already shows. Operations count only if the
+    /// excerpt has all of the proof's, so that a proof is never split between two places.
     pub(super) fn repeated_times(&self, verdict: &VerdictReport) -> Vec<String> {
         let operations: Option<Vec<&StoryLine>> = verdict
             .witness
@@ -146,10 +146,8 @@ impl<'a> Excerpt<'a> {
             })
             .collect();
         let faults = self.shown().filter(|line| line.source == Source::Fault);
-        operations.map_or_else(Vec::new, |operations| {
-            let lines = operations.into_iter().chain(faults);
-            lines.map(|line| line.at().to_string()).collect()
-        })
+        let lines = operations.into_iter().flatten().chain(faults);
+        lines.map(|line| line.at().to_string()).collect()
     }
 
     fn shown(&self) -> impl Iterator<Item = &'a StoryLine> {

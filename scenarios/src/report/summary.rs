@@ -15,12 +15,9 @@ pub(super) const NOTABLE_OUTAGE: Span = Span::from_millis(100);
 pub(super) fn sentences(
     report: &Report,
     history: &History,
-    is_generated: &dyn Fn(usize) -> bool,
+    is_generated: &dyn Fn(&Operation) -> bool,
 ) -> Vec<String> {
-    let generated: Vec<&Operation> = history
-        .operations()
-        .filter(|it| is_generated(it.session.0 as usize))
-        .collect();
+    let generated: Vec<&Operation> = history.operations().filter(|it| is_generated(it)).collect();
     if generated.is_empty() {
         return Vec::new();
     }
@@ -104,6 +101,15 @@ fn latency(operations: &[&Operation]) -> Option<String> {
     let slowest = latencies.last()?;
     let median = latencies[(latencies.len() - 1) / 2];
     Some(format!(
-        "The median latency was {median}, and the highest {slowest}."
+        "The median latency was {}, and the highest {}.",
+        rounded(median),
+        rounded(*slowest)
     ))
+}
+
+/// Two significant digits, so that the summary agrees with the latency table, whose histogram is less exact than the history.
+fn rounded(span: Span) -> Span {
+    let nanos = span.as_nanos();
+    let grain = 10_u64.pow(nanos.checked_ilog10().unwrap_or(0).saturating_sub(1));
+    Span::from_nanos(nanos.saturating_add(grain / 2) / grain * grain)
 }

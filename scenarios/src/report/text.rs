@@ -39,7 +39,7 @@ const STORY_LIMITS: Limits = Limits {
 };
 
 pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&ChangedRun>) -> Page {
-    let mut out = Page::new(columns);
+    let mut out = Page::new(columns, &report.generated_values);
     head(&mut out, report);
     summary(&mut out, report);
     if let Some(change) = change {
@@ -235,20 +235,29 @@ pub(super) fn latencies(out: &mut Page, report: &Report) {
         return;
     }
     out.section("Latency of acknowledged operations, from when they were meant to begin");
-    let rows = report.latencies.iter().map(|latency| {
-        let times = [
-            latency.p50_us,
-            latency.p90_us,
-            latency.p99_us,
-            latency.max_us,
-        ];
-        let times = times.into_iter().map(micros_in_millis);
-        let cells = std::iter::once(grouped(latency.count)).chain(times);
-        Row {
-            name: latency_name(latency),
-            cells: cells.collect(),
-        }
-    });
+    // The row of the only load that performs a function would repeat the function's row.
+    let is_repetition = |latency: &Latency| {
+        let same_function = report.latencies.iter().filter(|it| it.f == latency.f);
+        latency.load.is_some() && same_function.count() == 2
+    };
+    let rows = report
+        .latencies
+        .iter()
+        .filter(|it| !is_repetition(it))
+        .map(|latency| {
+            let times = [
+                latency.p50_us,
+                latency.p90_us,
+                latency.p99_us,
+                latency.max_us,
+            ];
+            let times = times.into_iter().map(micros_in_millis);
+            let cells = std::iter::once(grouped(latency.count)).chain(times);
+            Row {
+                name: latency_name(latency),
+                cells: cells.collect(),
+            }
+        });
     let columns = ["count", "p50", "p90", "p99", "max"].map(|title| Column::new(title, 12));
     out.table("", &columns, &rows.collect::<Vec<_>>());
 }
@@ -317,7 +326,8 @@ pub(super) fn divergence(out: &mut Page, report: &Report) {
             } else {
                 value.to_owned()
             };
-            out.paragraph(&format!("  {node}  "), &shown);
+            let quote = if held.value.is_some() { "\"" } else { "" };
+            out.paragraph(&format!("  {node}  "), &format!("{quote}{shown}{quote}"));
         }
     }
     let told = divergence.first.len() as u64;

@@ -11,6 +11,7 @@ mod families;
 mod lab;
 mod pictures;
 mod predict;
+mod reports;
 mod store;
 mod store_kills;
 mod sweep;

@@ -6,7 +6,7 @@ use crate::bench::{Bench, text};
 
 /// Asserts that the output contains each phrase, wherever its lines break.
 #[track_caller]
-fn says(output: &str, phrases: &[&str]) {
+pub(crate) fn says(output: &str, phrases: &[&str]) {
     let joined = output.split_whitespace().collect::<Vec<_>>().join(" ");
     for phrase in phrases {
         assert!(joined.contains(phrase), "{phrase}\n{output}");
@@ -150,7 +150,7 @@ fn stories_give_the_role_of_the_moment_and_files_keep_the_names() {
         &[
             "follower-1 (now the leader) acknowledges",
             "writes leader = \"x at leader y\"; leader (deposed) acknowledges",
-            "leader (now a follower) holds leader = \"12\"",
+            "leader (now a follower) discards 1 log entry",
             "follower-1 (now the leader) takes over from leader (deposed)",
         ],
     );

@@ -422,7 +422,7 @@ impl CatalogEntry {
             "availability",
             "no-reused-number",
         ]
-        .contains(&self.name)
+        .contains(&self.restriction().map_or(self.name, |(name, _)| name))
     }
 
     /// Whether it asks what came before what in real time, so that it has nothing to say where only the order of each session is
@@ -484,9 +484,12 @@ impl CatalogEntry {
     }
 }
 
-/// The checker of this name.
+/// The checker of this name, in the [`CATALOG`] or [restricted](CatalogEntry::restricted_to) to reads or writes.
 pub fn find(name: &str) -> Option<&'static CatalogEntry> {
-    CATALOG.iter().find(|entry| entry.name == name)
+    CATALOG
+        .iter()
+        .chain(availability::RESTRICTED)
+        .find(|entry| entry.name == name)
 }
 
 /// The verdicts of all final checks.

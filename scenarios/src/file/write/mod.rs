@@ -27,7 +27,7 @@ use seedbed_sim::{MessageFate, NodeId, ScheduledMessage, Span};
 
 use super::SCHEMA;
 use super::model::{Expectation, ExpectedVerdict, Scenario, Suggestion, Switchover};
-use crate::checkers::{Term, Terms};
+use crate::checkers::{self, CatalogEntry, Term, Terms};
 pub(crate) use faults::kind_in_files;
 pub(super) use network::{distribution, link_differences};
 pub(super) use text::quoted as basic_string;
@@ -217,7 +217,13 @@ fn expect(expectation: &Expectation) -> Table {
         verdict,
     } = expectation;
     let mut table = Table::item("expect");
-    table.text("check", check);
+    match checkers::find(check).and_then(CatalogEntry::restriction) {
+        Some((check, access)) => {
+            table.text("check", check);
+            table.text("operation", access.noun());
+        }
+        None => table.text("check", check),
+    }
     let Terms {
         versions,
         time,

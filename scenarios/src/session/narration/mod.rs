@@ -16,14 +16,17 @@ use super::protocol::Hosted;
 use super::reports::{Telling, report};
 use super::sections::sections;
 use super::view_cache::ViewCache;
-use crate::file::model::{ChangeAction, Client};
-use crate::history::without_padding;
+use crate::file::model::{ChangeAction, Client, Scenario};
+use crate::history::{Operation, without_padding};
 use crate::measures::grouped;
 use crate::report::text::{list, nanos};
-use crate::report::{FailoverReport, NarratedReport, StoryLine};
+use crate::report::{FailoverReport, GeneratedValues, NarratedReport, StoryLine};
 
 /// Milestones that are closer together than this can share a line.
 const SAME_MOMENT: Span = Span::from_millis(20);
+
+/// A series of milestones that needs more lines than this gets only one.
+const SERIES_LINES_MAX: usize = 3;
 
 /// The report of a finished run, with its story.
 pub(super) fn narrated_report<P: Hosted>(plan: &Plan, core: &Core<P>) -> NarratedReport {
@@ -45,13 +48,21 @@ pub(super) fn narrated_report<P: Hosted>(plan: &Plan, core: &Core<P>) -> Narrate
         ));
     }
     story.sort_by_key(StoryLine::at);
-    let is_generated = |session: usize| plan.scenario.clients[session].load.is_some();
     let mut sections = sections(plan, core, None, &mut ViewCache::default());
     sections.retain(|it| it.is_reported);
     NarratedReport {
         protocol_sections: sections,
-        ..NarratedReport::new(report, history, story, &is_generated)
+        generated_values: GeneratedValues::of(&plan.scenario),
+        ..NarratedReport::new(report, history, story, &|it| {
+            is_generated(&plan.scenario, it)
+        })
     }
+}
+
+/// Whether a load asked for the operation. A step can borrow a client from a load.
+fn is_generated(scenario: &Scenario, operation: &Operation) -> bool {
+    let load = scenario.clients[operation.session.0 as usize].load;
+    load.is_some_and(|load| scenario.loads[load].name == *operation.load)
 }
 
 /// What a story calls the user of a client.
@@ -111,13 +122,13 @@ fn milestones<P: Hosted>(plan: &Plan, core: &Core<P>, series: &MilestoneSeries) 
         let text = format!("{} {}{remark}", subject(it), without_padding(&it.text));
         StoryLine::event(it.at, series.kind.0, text)
     };
-    if series.count > series.first.len() as u64 {
-        let remark = format!(" (the first of {} such events)", grouped(series.count));
-        return vec![line(&series.first[0], remark)];
-    }
     let groups = series.first.chunk_by(|one, next| {
         one.text == next.text && one.node != next.node && next.at.since(one.at) < SAME_MOMENT
     });
+    if series.count > series.first.len() as u64 || groups.clone().count() > SERIES_LINES_MAX {
+        let remark = format!("; the first of {} such events", grouped(series.count));
+        return vec![line(&series.first[0], remark)];
+    }
     groups
         .map(|group| {
             let others: Vec<String> = group[1..].iter().map(subject).collect();

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 
 use seedbed_sim::{Instant, Span};
 
-use super::user_name;
+use super::{is_generated, user_name};
 use crate::checkers::{FinalState, Setting};
 use crate::file::model::Scenario;
 use crate::history::{Completion, Function, History, Operation, OperationId, Value};
@@ -15,6 +15,7 @@ use crate::report::{Report, StoryLine};
 use crate::session::NodeLabels;
 
 const VALUE_CHARS_MAX: usize = 64;
+const STATEMENT_CHARS_MAX: usize = 120;
 
 /// More siblings or elements than this are only counted.
 const ELEMENTS_MAX: usize = 5;
@@ -45,7 +46,7 @@ pub(super) fn lines(scenario: &Scenario, history: &History, labels: &NodeLabels)
     };
     history
         .operations()
-        .filter(|it| scenario.clients[it.session.0 as usize].load.is_none())
+        .filter(|it| !is_generated(scenario, it))
         .map(|it| narrator.line(it))
         .collect()
 }
@@ -136,7 +137,9 @@ impl Narrator<'_> {
             Function::Insert(value) => format!("adds {} to {key}", show(Some(value))),
             Function::Remove(value) => format!("removes {} from {key}", show(Some(value))),
             Function::Create(value) => format!("inserts {} into {key}", show(Some(value))),
-            Function::Execute(text) => format!("runs {}", show(Some(text))),
+            Function::Execute(text) => {
+                format!("runs {:?}", shorten(&text.to_string(), STATEMENT_CHARS_MAX))
+            }
             other => format!("{}s {key}", other.name()),
         }
     }
@@ -225,6 +228,6 @@ fn show(operation: &Operation, value: Option<&Value>, collections: &BTreeSet<&st
     if is_collection {
         format!("[{}]", quoted.join(", "))
     } else {
-        format!("the siblings {}", list(&quoted))
+        format!("siblings {}", list(&quoted))
     }
 }

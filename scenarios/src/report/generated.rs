@@ -1,0 +1,56 @@
+//! How a report's text shows the values that loads write.
+//!
+//! The load `shop` has the clients `shop-1`, `shop-2` and so on, and writes the values `shop-1`, `shop-2` and so on. Digests and
+//! histories depend on both, so only the text tells them apart: it shows `"shop-29"` as `value 29`.
+
+use std::fmt::Write as _;
+
+use crate::file::model::{Load, Scenario};
+
+/// The loads whose values are renamed.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub(crate) struct GeneratedValues {
+    loads: Vec<String>,
+}
+
+impl GeneratedValues {
+    /// A load is left out if a step writes something that looks like one of its values.
+    pub(crate) fn of(scenario: &Scenario) -> Self {
+        let is_imitated = |load: &Load| {
+            let mut values = scenario
+                .steps
+                .iter()
+                .filter_map(|it| it.function.argument());
+            values.any(|value| value.to_string().contains(&format!("{}-", load.name)))
+        };
+        let loads = scenario
+            .loads
+            .iter()
+            .filter(|load| load.reads_percent < 100 && !is_imitated(load));
+        Self {
+            loads: loads.map(|load| load.name.clone()).collect(),
+        }
+    }
+
+    /// The text with each quoted value renamed. If several loads write, the name includes the load.
+    pub(super) fn rename(&self, text: &str) -> String {
+        let mut text = text.to_owned();
+        for load in &self.loads {
+            let opening = format!("\"{load}-");
+            let mut pieces = text.split(&opening);
+            let mut renamed = pieces.next().unwrap_or_default().to_owned();
+            for piece in pieces {
+                let is_number = |it: &str| !it.is_empty() && it.bytes().all(|b| b.is_ascii_digit());
+                let _ = match piece.split_once('"').filter(|(it, _)| is_number(it)) {
+                    Some((number, rest)) if self.loads.len() > 1 => {
+                        write!(renamed, "value {number} of {load}{rest}")
+                    }
+                    Some((number, rest)) => write!(renamed, "value {number}{rest}"),
+                    None => write!(renamed, "{opening}{piece}"),
+                };
+            }
+            text = renamed;
+        }
+        text
+    }
+}

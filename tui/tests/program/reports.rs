@@ -1,0 +1,294 @@
+//! Reports tell what happened in a run, and hide no harm.
+
+use std::fmt::Write as _;
+
+use crate::bench::{Bench, text};
+use crate::wording::says;
+
+const HEAD: &str = "schema = 1\ntitle = \"Test\"\n";
+
+/// The first part of a short report, on one line.
+fn opening(report: &str) -> String {
+    let (_, rest) = report.split_once("What happened\n").expect("the part");
+    let (part, _) = rest.split_once("\noperations ").expect("its last line");
+    part.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+#[track_caller]
+fn says_in_order(output: &str, phrases: &[&str]) {
+    let mut rest = output;
+    for phrase in phrases {
+        let found = rest.split_once(phrase);
+        rest = found.unwrap_or_else(|| panic!("{phrase}\n{output}")).1;
+    }
+}
+
+/// Runs a scenario that must end with this status.
+fn run(scenario: &str, status: i32) -> String {
+    let bench = Bench::new();
+    bench.put("my.toml", &format!("{HEAD}{scenario}"));
+    text(&bench.ends("run my.toml", status).stdout)
+}
+
+#[test]
+fn a_script_is_told_from_the_run_and_not_from_its_description() {
+    let bench = Bench::new();
+    says_in_order(
+        &opening(&bench.prints("run ddia/5-13")),
+        &[
+            "client-1 writes cart = \"milk\"",
+            "client-2 writes cart = \"eggs\"",
+            "client-2 reads cart and gets siblings \"eggs\" and \"milk\"",
+            "gets siblings \"eggs, milk, ham\" and \"milk, flour, eggs, bacon\"",
+        ],
+    );
+    let changed = opening(&bench.prints("run ddia/5-13 --set conflicts=last-write-wins"));
+    says(&changed, &["client-2 reads cart and gets \"eggs\""]);
+    assert!(!changed.contains("gets siblings"), "{changed}");
+}
+
+#[test]
+fn faults_failovers_and_services_take_their_place_in_the_story() {
+    let bench = Bench::new();
+    let report = opening(&bench.prints("run failover/split-brain"));
+    says_in_order(
+        &report,
+        &[
+            "leader is paused until 1000.000 ms",
+            "follower-1 takes over from leader",
+            "(split brain)",
+            "cache accepts a write from leader (deposed)",
+            "reads price at cache and gets \"11\"",
+        ],
+    );
+    // The violation's own story does not list the write again.
+    assert_eq!(
+        report.matches("writes price = \"11\"").count(),
+        1,
+        "{report}"
+    );
+
+    let powered_off = opening(&bench.prints("run failover/stonith"));
+    says(&powered_off, &["arbiter powers off leader"]);
+    assert!(!powered_off.contains("split brain"), "{powered_off}");
+    says(
+        &bench.prints("run quorum/two-sites"),
+        &["eu-1, eu-2, eu-3 and ann are cut off from us-1, us-2, us-3 and bob until"],
+    );
+}
+
+#[test]
+fn a_long_script_is_condensed_but_keeps_what_differs() {
+    let mut scenario = "duration = \"2s\"\ncluster = { protocol = \"single-leader\", replicas = 2, client_timeout = \"5ms\" }\n\
+        client = [{ name = \"ann\" }]\nnetwork = { delay = \"1ms\" }\n\
+        fault = [{ kind = \"pause\", node = \"leader\", at = \"599ms\", until = \"609ms\" }]\n"
+        .to_owned();
+    for number in 1..=100 {
+        let step = format!("at = \"{number}0ms\"\nclient = \"ann\"\ndo = \"put\"\nkey = \"k\"");
+        writeln!(scenario, "[[step]]\n{step}\nvalue = \"v{number}\"").unwrap();
+    }
+    let bench = Bench::new();
+    bench.put("my.toml", &format!("{HEAD}{scenario}"));
+    let short = opening(&bench.prints("run my.toml"));
+    says_in_order(
+        &short,
+        &[
+            "k = \"v1\"",
+            "56 more operations",
+            "leader is paused",
+            "k = \"v60\"; the outcome is unknown",
+            "40 more operations",
+            "in the end, the replicas hold k = \"v100\"",
+        ],
+    );
+    let details = bench.prints("run my.toml --details");
+    assert_eq!(details.matches("ann writes k").count(), 100);
+    let (json, _) = bench.answer(&["run", "my.toml"]);
+    assert_eq!(json["story"].as_array().unwrap().len(), 102);
+    assert_eq!(json["story"][0]["at_ms"], 10.0);
+}
+
+#[test]
+fn long_runs_are_told_in_hours_and_days() {
+    let report = Bench::new().prints("run leaders/calendar");
+    says(&report, &["1 h a partition splits", "until 1 d 1 h"]);
+    assert!(!report.contains("00000.000 ms"), "{report}");
+}
+
+/// Writers and readers, of which the fault stops only the writers.
+fn blocked_writes(cluster: &str, node: &str, expectations: &str) -> String {
+    format!(
+        r#"duration = "5s"
+cluster = {{ {cluster}, client_timeout = "300ms" }}
+fault = [{{ kind = "crash", node = "{node}", at = "1s", until = "4s" }}]
+load = [
+  {{ name = "writers", kind = "closed", clients = 2, think = "50ms", reads_percent = 0, keys = {{ count = 20 }} }},
+  {{ name = "readers", kind = "closed", clients = 2, think = "50ms", reads_percent = 100, keys = {{ count = 20 }} }},
+]
+expect = [{expectations}]
+"#
+    )
+}
+
+#[test]
+fn reads_that_succeed_do_not_hide_an_outage_of_writes() {
+    let expectations = r#"
+  { check = "availability", outage = "1s", verdict = "violated" },
+  { check = "availability", outage = "1s", operation = "write", verdict = "violated" },
+  { check = "availability", outage = "1s", operation = "read", verdict = "holds" },
+  { measure = "longest-outage", at_least = "2.5s" },
+  { measure = "longest-outage", operation = "write", at_least = "2.5s" },
+  { measure = "unavailable-time", operation = "write", at_least = "2.5s", at_most = "3.5s" },
+  { measure = "longest-outage", operation = "read", at_most = "500ms" },
+"#;
+    for (cluster, node) in [
+        (
+            r#"protocol = "multi-leader", replicas = 3, detection = "synchronous""#,
+            "leader-3",
+        ),
+        (
+            r#"protocol = "single-leader", replicas = 3, routing = "any-follower""#,
+            "leader",
+        ),
+    ] {
+        let bench = Bench::new();
+        let scenario = blocked_writes(cluster, node, expectations);
+        bench.put("my.toml", &format!("{HEAD}{scenario}"));
+        let report = bench.prints("run my.toml");
+        says(
+            &opening(&report),
+            &["No write succeeded for", "no write was served for"],
+        );
+        says(&report, &["outages of writes: one,", "of reads:"]);
+
+        let (json, _) = bench.answer(&["run", "my.toml"]);
+        let longest = |of: &serde_json::Value| of["longest_outage_ns"].as_u64().unwrap();
+        let availability = &json["availability"];
+        assert!(
+            longest(&availability["writes"]) > 2_500_000_000,
+            "{availability}"
+        );
+        assert!(
+            longest(&availability["reads"]) < 500_000_000,
+            "{availability}"
+        );
+        assert!(longest(availability) < 500_000_000, "{availability}");
+        let (changed, _) = bench.answer(&["run", "my.toml", "--set", "title=\"Other\""]);
+        assert_eq!(changed["availability"], *availability);
+    }
+}
+
+#[test]
+fn writes_that_are_only_late_count_when_the_check_is_about_writes() {
+    let bench = Bench::new();
+    let of_writes = "[[expect]]\ncheck = \"availability\"\noperation = \"write\"\noutage = \"200ms\"\nverdict = \"violated\"\n";
+    let scenario = bench.prints("show chain/middle-fails") + of_writes;
+    bench.put("my.toml", &scenario);
+    says(
+        &bench.prints("run my.toml"),
+        &[
+            "met availability (outage 200 ms) holds",
+            "met availability-of-writes (outage 200 ms) is violated",
+        ],
+    );
+    bench.put(
+        "my.toml",
+        &scenario.replace("operation = \"write\"", "operation = \"delete\""),
+    );
+    says(&bench.refuses("run my.toml"), &["`read` or `write`"]);
+}
+
+#[test]
+fn words_that_clients_overwrite_are_lost_updates() {
+    let typing = |cluster: &str, clients: u32, kept: &str| {
+        format!(
+            r#"duration = "1s"
+cluster = {{ {cluster} }}
+network = {{ delay = "1ms" }}
+load = [{{ name = "w", kind = "closed", clients = {clients}, think = "20ms", keys = {{ count = 1 }}, writes = "type" }}]
+expect = [{{ measure = "words-kept", {kept} }}]
+"#
+        )
+    };
+    for cluster in [
+        r#"protocol = "leaderless", replicas = 5, conflicts = "last-write-wins""#,
+        r#"protocol = "multi-leader", replicas = 2, conflicts = "last-write-wins""#,
+    ] {
+        let report = run(&typing(cluster, 4, "at_most = 0.9"), 0);
+        says(&opening(&report), &["acknowledged updates were lost"]);
+        assert!(!report.contains("lost     none"), "{report}");
+
+        let alone = run(&typing(cluster, 1, "at_least = 1.0"), 0);
+        says(&alone, &["lost none of"]);
+        assert!(!alone.contains("were lost"), "{alone}");
+    }
+    let scripted = Bench::new().prints("run race/lost-update --details");
+    says(&scripted, &["lost updates were overwritten"]);
+}
+
+#[test]
+fn a_run_in_which_nothing_succeeded_says_so() {
+    let scripted = Bench::new().prints("run quorum/unavailable");
+    let generated = run(
+        r#"duration = "1s"
+cluster = { protocol = "single-leader", replicas = 2, client_timeout = "100ms" }
+fault = [{ kind = "crash", node = "leader", at = "0s" }]
+load = [{ name = "shop", kind = "closed", clients = 1, operations = 4, keys = { count = 2 } }]
+"#,
+        0,
+    );
+    for report in [scripted, generated] {
+        says(&opening(&report), &["no operation succeeded"]);
+        assert!(!report.contains(" of 0 "), "{report}");
+    }
+}
+
+#[test]
+fn generated_values_are_not_named_like_users() {
+    let bench = Bench::new();
+    let report = bench.prints("run lag/generated-load --history h.jsonl");
+    says(&report, &["user-4 writes k0 = value 29;"]);
+    assert!(!report.contains("\"user-"), "{report}");
+    assert!(bench.get("h.jsonl").contains("\"user-29"));
+    let diverged = bench.prints("run setup/naive-copy");
+    says(&diverged, &["follower-2 value 240"]);
+}
+
+#[test]
+fn lag_is_measured_in_bytes_in_every_protocol_with_a_log() {
+    let bench = Bench::new();
+    for scenario in ["chain/middle-fails", "log/rows-and-statements"] {
+        let (json, _) = bench.answer(&["run", scenario]);
+        for lag in json["lag"].as_array().unwrap() {
+            assert!(
+                lag["bytes_max"].as_u64() > lag["entries_max"].as_u64(),
+                "{lag}"
+            );
+        }
+    }
+}
+
+#[test]
+fn a_sweep_begins_with_how_often_the_anomaly_occurred() {
+    let bench = Bench::new();
+    let first_line = |command: &str, status| {
+        let output = text(&bench.ends(command, status).stdout);
+        output.lines().next().unwrap().to_owned()
+    };
+    says(
+        &first_line("sweep ddia/5-3 --seeds 1..4", 0),
+        &["3 of 3 runs violated read-your-writes"],
+    );
+    says(
+        &first_line("sweep ddia/5-13 --seeds 1..4", 0),
+        &["no violation in 3 runs"],
+    );
+    bench.put(
+        "my.toml",
+        &bench.prints("show ddia/5-3 --set routing=leader"),
+    );
+    says(
+        &first_line("sweep my.toml --seeds 1..4", 1),
+        &["0 of 3 runs violated read-your-writes"],
+    );
+}
