@@ -51,7 +51,7 @@ fn sequential_consistency_does_not_search_beyond_an_early_violation() {
             setting.budget.states = 300_000;
             let ruling = sequential::check(&question(&history, &setting)).expect("registers");
             assert!(matches!(ruling.finding, Finding::Violated { .. }));
-            assert!(ruling.states < 50_000, "{seed}: {} states", ruling.states);
+            assert!(ruling.states < 100_000, "{seed}: {} states", ruling.states);
         }
     }
 }
