@@ -14,6 +14,7 @@ use super::exit::Exit;
 use super::output::OutputFile;
 use super::source::Source;
 use crate::crash;
+use crate::model::Model;
 
 #[cfg(feature = "png")]
 mod png;
@@ -42,15 +43,34 @@ pub(super) fn draw(argument: &str, seed: u64, options: &DrawOptions) -> anyhow::
         // It can't ask its page what that looks like, so it is light unless it is asked to be dark.
         ImageFormat::Png => png::encode(&picture, options.theme)?,
     };
-    match out {
-        Some(file) => file.write(|w| w.write_all(&bytes))?,
-        None => {
-            let mut stdout = io::stdout().lock();
-            stdout.write_all(&bytes)?;
-            stdout.flush()?;
+    write_image(&bytes, out.as_ref())?;
+    Ok(Exit::Done)
+}
+
+/// Writes an image to a file, or else to standard output.
+pub(super) fn write_image(bytes: &[u8], out: Option<&OutputFile>) -> anyhow::Result<()> {
+    if let Some(file) = out {
+        return file.write(|w| w.write_all(bytes));
+    }
+    let mut stdout = io::stdout().lock();
+    stdout.write_all(bytes)?;
+    Ok(stdout.flush()?)
+}
+
+/// The lab's screen, in the format that the name of the output file asks for.
+pub(super) fn screen(model: &Model, path: Option<&Path>) -> anyhow::Result<Vec<u8>> {
+    let cells = crate::draw::screen(model);
+    match by_name(path) {
+        ImageFormat::Svg => {
+            Ok(crate::picture::svg(&cells, &crate::draw::title(model)).into_bytes())
+        }
+        #[cfg(feature = "png")]
+        ImageFormat::Png => Ok(crate::picture::png(&cells)),
+        #[cfg(not(feature = "png"))]
+        ImageFormat::Png => {
+            bail!("no PNG can be drawn: this program was built without the feature `png`")
         }
     }
-    Ok(Exit::Done)
 }
 
 /// What the name of a file says about its format.

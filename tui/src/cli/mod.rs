@@ -208,12 +208,12 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
             out,
             force,
         }) => {
-            let out = out.map(|path| OutputFile::new(&path, force)).transpose()?;
-            let svg = explore::draw_picture(&which.scenario, seed.seed, at, size, &keys)?;
-            match out {
-                Some(file) => file.write(|w| w.write_all(svg.as_bytes()))?,
-                None => print_exactly(&svg)?,
-            }
+            let file = out
+                .as_ref()
+                .map(|path| OutputFile::new(path, force))
+                .transpose()?;
+            let model = explore::model_after_keys(&which.scenario, seed.seed, at, size, &keys)?;
+            draw::write_image(&draw::screen(&model, out.as_deref())?, file.as_ref())?;
             Ok(Exit::Done)
         }
         Some(Command::Draw {

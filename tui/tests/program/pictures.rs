@@ -119,3 +119,20 @@ mod png {
         assert_eq!(decode(&picture::png(&Buffer::empty(Rect::ZERO))).len(), 24);
     }
 }
+
+#[cfg(feature = "png")]
+#[test]
+fn the_name_of_a_picture_chooses_its_format() {
+    let bench = crate::bench::Bench::new();
+    for (name, start) in [
+        ("a.png", &b"\x89PNG"[..]),
+        ("b.PNG", b"\x89PNG"),
+        ("c.svg", b"<svg"),
+    ] {
+        bench.prints(&format!("picture ddia/5-3 --size 80x24 --out {name}"));
+        assert!(
+            std::fs::read(bench.path(name)).unwrap().starts_with(start),
+            "{name}"
+        );
+    }
+}

@@ -129,15 +129,24 @@ pub fn draw_picture(
     size: Size,
     keys: &str,
 ) -> anyhow::Result<String> {
+    let model = model_after_keys(argument, seed, at, size, keys)?;
+    Ok(picture::svg(&draw::screen(&model), &draw::title(&model)))
+}
+
+/// The lab's state at virtual time `at` or at the end, after `keys` were pressed.
+pub(super) fn model_after_keys(
+    argument: &str,
+    seed: u64,
+    at: Option<Span>,
+    size: Size,
+    keys: &str,
+) -> anyhow::Result<Model> {
     let mut host = open_headless(argument, seed, size)?;
     host.seek(at.map_or(Goal::End, |at| Goal::Time(Instant::ZERO + at)));
     host.model.notice = None;
     host.press(keys).map_err(Error::msg)?;
     host.finish();
-    Ok(picture::svg(
-        &draw::screen(&host.model),
-        &draw::title(&host.model),
-    ))
+    Ok(host.model)
 }
 
 fn read(argument: &str, seed: u64) -> anyhow::Result<Variant> {
