@@ -19,7 +19,6 @@ pub mod search;
 pub mod session;
 pub mod store;
 pub mod sweep;
-pub mod ticks;
 pub mod trace;
 pub mod view;
 pub mod visible;

@@ -6,7 +6,7 @@ use super::canvas::{Area, Point, width};
 use super::picture::{MARGIN, TEXT_SIZE, WIDE};
 use super::scale::Scale;
 use super::scene::{End, Message, Scene};
-use crate::ticks;
+use crate::view::ticks;
 
 /// Where lanes and instants are.
 pub(super) struct Places {

@@ -1,6 +1,6 @@
 //! Times as the lab shows them and as users type them.
 
-use seedbed_scenarios::ticks;
+use seedbed_scenarios::view::ticks;
 use seedbed_sim::{Instant, Span};
 
 /// An hour in nanoseconds.

@@ -1,7 +1,6 @@
 //! The time axis and the line that marks the present.
 
-use seedbed_scenarios::ticks;
-use seedbed_scenarios::view::TimeAxis;
+use seedbed_scenarios::view::{TimeAxis, ticks};
 use seedbed_sim::{Instant, Span};
 
 use super::Plot;
