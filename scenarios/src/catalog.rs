@@ -129,6 +129,8 @@ pub static CATALOG: &[Entry] = catalog![
     "quorum/lost-forward",
     "quorum/join",
     "quorum/removal",
+    "quorum/no-cleanup",
+    "quorum/new-site",
     "quorum/old-backup",
     "quorum/compare-and-set",
     "quorum/false-siblings",

@@ -11,6 +11,7 @@ mod leader_catalog;
 mod leaders;
 mod measures;
 mod quorum_catalog;
+mod quorum_operations;
 mod quorums;
 mod runs;
 mod same_text;

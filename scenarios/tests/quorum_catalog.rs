@@ -126,3 +126,13 @@ fn a_second_try_in_time_comes_out_as_expected() {
 fn a_quorum_that_is_known_to_be_gone_comes_out_as_expected() {
     meets_its_expectations("quorum/unavailable");
 }
+
+#[test]
+fn a_missing_cleanup_comes_out_as_expected() {
+    meets_its_expectations("quorum/no-cleanup");
+}
+
+#[test]
+fn a_site_that_is_not_repaired_yet_comes_out_as_expected() {
+    meets_its_expectations("quorum/new-site");
+}

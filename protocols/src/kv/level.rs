@@ -22,11 +22,14 @@ pub enum Level {
     LocalQuorum,
     /// A majority of the replicas in each site.
     EachQuorum,
-    /// So many replicas, or all if there are fewer. See [`Level::replicas`].
+    /// So many replicas, or all if there are fewer. See [`Level::replicas`]. A count of 0 is [`Level::LOCAL_ONE`].
     Count(u32),
 }
 
 impl Level {
+    /// One replica in the site of the node that coordinates the request. It is a constant so that exhaustive matches on `Level` keep compiling.
+    pub const LOCAL_ONE: Self = Self::Count(0);
+
     /// All levels by the names that files use.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("any", Self::Any),
@@ -37,15 +40,27 @@ impl Level {
         ("all", Self::All),
         ("local-quorum", Self::LocalQuorum),
         ("each-quorum", Self::EachQuorum),
+        ("local-one", Self::LOCAL_ONE),
     ];
 
     /// So many replicas, by the name of the level where there is one.
     pub const fn replicas(count: u32) -> Self {
         match count {
-            1 => Self::One,
+            0 | 1 => Self::One,
             2 => Self::Two,
             3 => Self::Three,
             _ => Self::Count(count),
+        }
+    }
+
+    /// The number of replicas that it needs, unless that depends on how many the key has.
+    pub const fn fixed_count(self) -> Option<u32> {
+        match self {
+            Self::Any | Self::One | Self::LOCAL_ONE => Some(1),
+            Self::Two => Some(2),
+            Self::Three => Some(3),
+            Self::Count(count) => Some(count),
+            Self::Quorum | Self::All | Self::LocalQuorum | Self::EachQuorum => None,
         }
     }
 }

@@ -110,6 +110,11 @@ pub(super) trait ErasedFamily:
     fn boxed_clone(&self) -> Box<dyn ErasedFamily>;
     fn equals(&self, other: &External) -> bool;
     fn as_debug(&self) -> &dyn Debug;
+
+    /// The built-in protocol whose nodes it runs, if it only adds settings to one.
+    fn built_in(&self) -> Option<Protocol> {
+        None
+    }
 }
 
 struct FamilyOf<P: ExternalProtocol>(P::Settings);

@@ -1,21 +1,30 @@
 //! Leaderless replication as scenarios have it.
 
+mod extended;
+mod extensions;
+mod unused;
+
 use seedbed_protocols::inspect::Role;
 use seedbed_protocols::replication::leaderless::rings::members as members_of;
 use seedbed_protocols::replication::leaderless::{
-    Change, Config, Coordination, Message, Note, Planted, ReadRepair, Restore, SETTINGS, Speculation,
+    Change, Config, Coordination, Extensions, Message, Note, Planted, ReadRepair, Restore, SETTINGS, Speculation,
 };
 use seedbed_sim::{NodeId, Span};
 
+use self::extended::Extended;
+use super::unused::UnusedSettings;
+use super::recorders::QuorumLog;
 use super::wiring::Wiring;
 use super::{Ability, Family, Placement, Protocol, declared};
 use crate::file::cluster::Members;
-use crate::file::model::Scenario;
+use crate::file::level::check_level;
+use crate::file::model::{Replica, Scenario};
 use crate::file::near::quoted;
 use crate::file::reader::{Table, Value};
 use crate::file::script::read_moment;
 use crate::file::write::{inline, text};
 use crate::session::host::Hosted;
+use crate::session::sections::recorder::Recorder;
 
 pub(super) use seedbed_protocols::replication::leaderless::Node;
 pub use seedbed_protocols::replication::leaderless::Settings;
@@ -41,26 +50,57 @@ pub(crate) fn quorums_alone(copies: u32, timeout: Span) -> Protocol {
     })
 }
 
-/// The settings for the replicas of a scenario. Sites are numbered in the order in which replicas name them.
-fn configured(settings: &Settings, scenario: &Scenario) -> Settings {
-    let sites = scenario.replicas.iter().map(|it| site_number(scenario, &it.site));
-    Settings {
-        sites: sites.collect(),
+/// The settings and extensions for the nodes of a leaderless scenario.
+fn configured(scenario: &Scenario) -> (Settings, Extensions) {
+    let (settings, extensions) = extended::parts(&scenario.cluster.protocol).expect("a leaderless scenario");
+    let settings = Settings {
         client_timeout: scenario.cluster.client_timeout,
+        ..with_sites(settings, &scenario.replicas)
+    };
+    (settings, extensions::fitted(&extensions, &scenario.replicas))
+}
+
+fn with_sites(settings: &Settings, replicas: &[Replica]) -> Settings {
+    let names = site_names(replicas);
+    Settings {
+        sites: replicas.iter().map(|it| site_number(&names, &it.site)).collect(),
         ..settings.clone()
     }
 }
 
-/// The number of a site. One without replicas gets the next.
-fn site_number(scenario: &Scenario, site: &str) -> u32 {
+/// Sites are numbered in the order in which replicas name them.
+fn site_names(replicas: &[Replica]) -> Vec<&str> {
     let mut sites: Vec<&str> = Vec::new();
-    for replica in &scenario.replicas {
+    for replica in replicas {
         if !sites.contains(&&*replica.site) {
             sites.push(&replica.site);
         }
     }
-    let known = sites.iter().position(|it| *it == site);
-    known.unwrap_or(sites.len()) as u32
+    sites
+}
+
+/// The number of a site. One without replicas gets the next.
+fn site_number(names: &[&str], site: &str) -> u32 {
+    names.iter().position(|it| *it == site).unwrap_or(names.len()) as u32
+}
+
+fn copies_max(settings: &Settings, extensions: &Extensions, replicas: &[Replica]) -> u32 {
+    *with_sites(settings, replicas).copy_counts(extensions).end()
+}
+
+fn fixed_setting(old: &Settings, extensions: &Extensions, new: &Protocol) -> Option<&'static str> {
+    let (new, new_extensions) = extended::parts(new)?;
+    if old.copies != new.copies || extensions.replication != new_extensions.replication {
+        Some("its number of copies, except by an entry of `replication` with an `at`")
+    } else if old.virtual_nodes != new.virtual_nodes || old.cluster_per_site != new.cluster_per_site {
+        Some("which replicas hold a key, because nothing would move the data")
+    } else if old.conflicts != new.conflicts {
+        Some("how it resolves conflicts, because stored versions follow the old rule")
+    } else if old.changes != new.changes || old.restores != new.restores {
+        Some("its planned joins, departures and restores, because they have their own times")
+    } else {
+        None
+    }
 }
 
 impl Family for Settings {
@@ -103,13 +143,29 @@ impl Family for Settings {
     }
 
     fn placement(&self, scenario: &Scenario) -> Option<Placement> {
-        let clusters = configured(self, scenario).clusters();
-        Some(Box::new(move |key| clusters.replicas_of(key.as_bytes())))
+        self.placement_at(scenario, Span::MAX)
+    }
+
+    fn placement_at(&self, scenario: &Scenario, at: Span) -> Option<Placement> {
+        let (settings, extensions) = configured(scenario);
+        let clusters = settings.clusters_with(&extensions);
+        Some(Box::new(move |key| clusters.replicas_at(key.as_bytes(), at)))
+    }
+
+    fn copies_max(&self, replicas: &[Replica]) -> Option<u32> {
+        Some(copies_max(self, &Extensions::default(), replicas))
     }
 
     fn repair_round(&self, scenario: &Scenario) -> Option<Span> {
-        let peers = scenario.replicas.len() as u64 - 1;
-        Some(self.anti_entropy_every?.saturating_mul(peers))
+        with_sites(self, &scenario.replicas).anti_entropy_round()
+    }
+
+    fn promises_every_replica(&self) -> bool {
+        self.anti_entropy_every.is_some()
+    }
+
+    fn unused_settings(&self, scenario: &Scenario, unused: &mut UnusedSettings) {
+        unused::add(self, &configured(scenario).1, scenario, unused);
     }
 
     fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {
@@ -117,12 +173,29 @@ impl Family for Settings {
         if let Some(value) = table.optional("speculative_retry") {
             self.speculative_retry = read_speculation(&value).unwrap_or_default();
         }
+        if let Some(value) = table.optional("anti_entropy_every") {
+            self.anti_entropy_every = read_period(table, &value);
+        }
         if let Some(value) = table.optional("membership") {
             self.changes = read_changes(&value, self.cluster_per_site, members);
         }
         if let Some(value) = table.optional("restore") {
             self.restores = read_restores(&value, members);
         }
+    }
+
+    fn read_extended(&self, table: &Table<'_>, members: &Members<'_, '_>) -> Option<Protocol> {
+        let extensions = extensions::read(table, &with_sites(self, members.replicas), members);
+        let copies = copies_max(self, &extensions, members.replicas);
+        for (name, level) in [("read", self.read), ("write", self.write)] {
+            if let Some(value) = table.optional(name) {
+                check_level(&value, level, copies);
+            }
+        }
+        (extensions != Extensions::default()).then(|| {
+            let settings = self.clone();
+            Extended { settings, extensions }.into_protocol()
+        })
     }
 
     fn write(&self, table: &mut text::Table, scenario: &Scenario, _: NodeId) {
@@ -140,6 +213,7 @@ impl Family for Settings {
                     text::quoted(&format!("p{}", f64::from(per_mille) / 10.0))
                 }
             },
+            "anti_entropy_every" => self.anti_entropy_every.map_or_else(|| text::quoted("never"), text::duration),
             "restore" => {
                 let restores = self.restores.iter().map(|it| {
                     inline(&[
@@ -161,21 +235,7 @@ impl Family for Settings {
     }
 
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
-        let Protocol::Leaderless(new) = new else {
-            return None;
-        };
-        if self.copies != new.copies
-            || self.virtual_nodes != new.virtual_nodes
-            || self.cluster_per_site != new.cluster_per_site
-        {
-            Some("which replicas hold a key, because nothing would move the data")
-        } else if self.conflicts != new.conflicts {
-            Some("how it resolves conflicts, because stored versions follow the old rule")
-        } else if self.changes != new.changes || self.restores != new.restores {
-            Some("its planned joins, departures and restores, because they have their own times")
-        } else {
-            None
-        }
+        fixed_setting(self, &Extensions::default(), new)
     }
 
     fn leave_out_sizes(&mut self) {
@@ -244,6 +304,16 @@ fn read_changes(value: &Value<'_>, cluster_per_site: bool, members: &Members<'_,
     all
 }
 
+/// Reads a duration or `"never"`.
+fn read_period(table: &Table<'_>, value: &Value<'_>) -> Option<Span> {
+    let is_word = ["never", "off", "none"].iter().any(|it| table.says("anti_entropy_every", it));
+    if is_word {
+        value.one_of(&[("never", ())]);
+        return None;
+    }
+    value.positive_duration()
+}
+
 /// Reads `"never"`, `"always"`, a duration, or a percentile of the latest reads, such as `"p99"`.
 fn read_speculation(value: &Value<'_>) -> Option<Speculation> {
     let text = value.text(32)?;
@@ -302,18 +372,13 @@ impl Hosted for Node {
     type Planted = Planted;
 
     fn configs(scenario: &Scenario, planted: Planted) -> Vec<Config> {
-        let Protocol::Leaderless(settings) = &scenario.cluster.protocol else {
-            unreachable!("this scenario has another protocol");
-        };
-        let settings = Settings {
-            planted,
-            ..configured(settings, scenario)
-        };
-        let nodes = settings.nodes();
+        let (settings, extensions) = configured(scenario);
+        let nodes = Settings { planted, ..settings }.nodes_with(&extensions);
+        let sites = site_names(&scenario.replicas);
         let replicas = scenario.replicas.iter();
         let replicas = replicas.map(|it| nodes.replica(it.storage.clone()));
         let clients = scenario.clients.iter();
-        let clients = clients.map(|it| nodes.client(site_number(scenario, &it.site)));
+        let clients = clients.map(|it| nodes.client(site_number(&sites, &it.site)));
         replicas.chain(clients).collect()
     }
 
@@ -323,6 +388,10 @@ impl Hosted for Node {
 
     fn milestone(note: &Note, name: &dyn Fn(NodeId) -> String) -> Option<String> {
         crate::families::milestones::of_leaderless(note, name)
+    }
+
+    fn recorder() -> Option<Box<dyn Recorder<Self>>> {
+        Some(Box::new(QuorumLog::default()))
     }
 
     fn tell(note: &Note, names: &[String]) -> String {

@@ -135,12 +135,12 @@ pub(super) fn of_leaderless(note: &leaderless::Note, name: Name<'_>) -> Option<S
             "finishes copying {} for its new part of the ring",
             plural(*records, "record")
         ),
-        Note::Steps(step) => format!("changes the ring: {step}"),
+        Note::Steps(_) => in_present_tense(&note.sentence(name)),
         Note::Restored { records } => format!(
             "is restored from a backup of {}",
             plural(*records, "record")
         ),
-        Note::Refused { key, why } => format!("refuses to update {}: {why}", text(key)),
+        Note::Refused { .. } => in_present_tense(&note.sentence(name)),
         Note::ManySiblings { key, siblings } => {
             format!("warns that {} has {siblings} siblings", text(key))
         }
@@ -187,4 +187,19 @@ fn log_entries(count: u64) -> String {
 
 fn text(key: &Bytes) -> String {
     String::from_utf8_lossy(key).into_owned()
+}
+
+/// A note's sentence as a timeline has it.
+fn in_present_tense(sentence: &str) -> String {
+    let (verb, rest) = sentence.split_once(' ').unwrap_or((sentence, ""));
+    let verb = match verb {
+        "changed" => "changes",
+        "finished" => "finishes",
+        "refused" => "refuses",
+        "removed" => "removes",
+        "started" => "starts",
+        "switched" => "switches",
+        other => other,
+    };
+    format!("{verb} {rest}")
 }

@@ -25,6 +25,7 @@ pub(crate) mod bugs;
 pub(crate) mod declared;
 mod external;
 mod milestones;
+mod recorders;
 pub(crate) mod services;
 pub(crate) mod unused;
 mod wiring;
@@ -35,7 +36,7 @@ use seedbed_sim::{NodeId, Span};
 use self::unused::UnusedSettings;
 use self::wiring::Wiring;
 use crate::file::cluster::Members;
-use crate::file::model::Scenario;
+use crate::file::model::{Replica, Scenario};
 use crate::file::reader;
 use crate::file::write::text;
 use crate::session::host::Hosted;
@@ -67,7 +68,7 @@ macro_rules! families {
         #[derive(Clone, Debug, PartialEq)]
         pub enum Protocol {
             $($(#[$about])* $(#[cfg($cfg)])? $variant($module::Settings),)+
-            /// A protocol that another crate defines.
+            /// A protocol that another crate defines, or a built-in one with settings that its own variant cannot hold.
             External(External),
         }
 
@@ -114,7 +115,10 @@ macro_rules! families {
             pub(crate) fn on_nodes<C: OnNodes>(&self, caller: C) -> C::Output {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(_) => caller.call::<$module::Node>(),)+
-                    Self::External(external) => caller.call_external(external),
+                    Self::External(external) => match external.family.built_in() {
+                        Some(protocol) => protocol.on_nodes(caller),
+                        None => caller.call_external(external),
+                    },
                 }
             }
         }
@@ -217,6 +221,21 @@ pub(crate) trait Family {
         None
     }
 
+    /// The same at a time since the start, where replicas of a key change during a run.
+    fn placement_at(&self, scenario: &Scenario, _at: Span) -> Option<Placement> {
+        self.placement(scenario)
+    }
+
+    /// The most replicas that a key has, which bounds the levels of requests; `None` without levels.
+    fn copies_max(&self, _: &[Replica]) -> Option<u32> {
+        None
+    }
+
+    /// Whether every replica of a key is meant to get each acknowledged write in the end. If not, a write is durable while some replica has it.
+    fn promises_every_replica(&self) -> bool {
+        true
+    }
+
     /// How long periodic repair takes to compare each replica with its peers; `None` if there is no such repair.
     fn repair_round(&self, _: &Scenario) -> Option<Span> {
         None
@@ -272,6 +291,11 @@ pub(crate) trait Family {
 
     /// Reads the settings from `[cluster]`.
     fn read(&mut self, table: &reader::Table<'_>, members: &Members<'_, '_>);
+
+    /// Reads the settings that this type cannot hold, after the others. If the file uses any, returns the protocol that replaces this one.
+    fn read_extended(&self, _: &reader::Table<'_>, _: &Members<'_, '_>) -> Option<Protocol> {
+        None
+    }
 
     /// Writes those that are not as by default. `first` is the first replica that the file has.
     fn write(&self, table: &mut text::Table, scenario: &Scenario, first: NodeId);

@@ -87,7 +87,9 @@ pub(crate) fn read_services(
         let kind = table.required_word("kind", KINDS);
         let known = kind.as_ref().and_then(|value| value.one_of(KINDS));
         let leads_itself = match cluster.map(|it| &it.protocol) {
-            Some(Protocol::Leaderless(_)) => Some(("there is no leader", "leaderless")),
+            Some(protocol) if protocol.name() == "leaderless" => {
+                Some(("there is no leader", "leaderless"))
+            }
             Some(Protocol::MultiLeader(_)) => Some(("leaders never change", "multi-leader")),
             Some(Protocol::External(external)) => {
                 Some(("only built-in protocols use services", external.name))

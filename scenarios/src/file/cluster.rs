@@ -108,6 +108,9 @@ pub(super) fn read(
             duration,
         };
         protocol.family_mut().read(&table, &members);
+        if let Some(extended) = protocol.family().read_extended(&table, &members) {
+            *protocol = extended;
+        }
         // Else nobody knows which settings there are.
         table.finish();
     }

@@ -4,11 +4,12 @@ use seedbed_sim::{ClockConfig, Span, Zipf};
 
 use super::cluster::{self, ClientDefaults};
 use super::diagnostic::Problem;
+use super::level::LevelRules;
 use super::model::{Arrivals, Client, Keys, Load, Protocol, Spacing, Spelling, Writes, node_id};
 use super::names::{Named, Names};
 use super::near::quoted;
 use super::reader::{Table, Value};
-use super::script::{read_level, read_moment, refuse_data_types};
+use super::script::{read_moment, refuse_data_types};
 use super::{CLIENTS_MAX, LOAD_BYTES_MAX, LOAD_OPERATIONS_MAX, LOADS_MAX};
 use crate::families::read_statements;
 use crate::workload::Popularity;
@@ -63,6 +64,7 @@ pub(super) fn read_loads(
     duration: Span,
     before: usize,
     (protocol, defaults, clients): (Option<&Protocol>, &ClientDefaults, &mut Vec<Client>),
+    levels: LevelRules,
     names: &mut Names,
 ) -> Vec<Load> {
     let mut loads = Vec::new();
@@ -75,7 +77,7 @@ pub(super) fn read_loads(
             read_statements(value, protocol)
         });
         let (reads_percent, deletes_percent, missing_percent) = read_mix(&table, &statements);
-        let level = read_level(&table, protocol);
+        let level = levels.read(&table);
         let writes = table.or("writes", Writes::Put, |value| {
             read_writes(value, protocol, deletes_percent, &statements)
         });

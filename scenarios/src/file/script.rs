@@ -4,7 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_sim::Span;
 
-use super::model::{Load, Protocol, RequestLevel, Step, When};
+use super::level::LevelRules;
+use super::model::{Load, Protocol, Step, When};
 use super::names::Names;
 use super::near::{nearest, quoted};
 use super::reader::{Table, Value};
@@ -34,12 +35,14 @@ pub(super) fn read_steps(
     root: &Table<'_>,
     duration: Span,
     protocol: Option<&Protocol>,
+    levels: LevelRules,
     names: &Names,
     loads: &[Load],
 ) -> Vec<Step> {
     let mut script = Script {
         duration,
         protocol,
+        levels,
         loads,
         labels: BTreeMap::new(),
         written: BTreeSet::new(),
@@ -64,6 +67,7 @@ pub(super) fn read_steps(
 struct Script<'a, 'b> {
     duration: Span,
     protocol: Option<&'b Protocol>,
+    levels: LevelRules,
     loads: &'b [Load],
     /// Which step a name means: of a repeated one, the last.
     labels: BTreeMap<String, usize>,
@@ -111,7 +115,7 @@ impl<'a> Script<'a, '_> {
         {
             value.out_of_place("an outside store gives no numbers");
         }
-        let level = read_level(table, self.protocol);
+        let level = self.levels.read(table);
         let takes = table.or("takes", Span::ZERO, |value| {
             self.read_takes(value, function.as_ref())
         });
@@ -385,16 +389,6 @@ impl<'a> Script<'a, '_> {
             _ => Function::Append(element),
         })
     }
-}
-
-/// Reads how many replicas must answer.
-pub(super) fn read_level(table: &Table<'_>, protocol: Option<&Protocol>) -> Option<RequestLevel> {
-    let value = table.optional("level")?;
-    let family = protocol.map(Protocol::family);
-    if let Some(why) = family.and_then(|it| it.refuses(Ability::Levels)) {
-        value.out_of_place(why);
-    }
-    value.level()
 }
 
 /// Counters, sets and lists need a protocol that merges concurrent updates.

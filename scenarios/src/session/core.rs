@@ -414,8 +414,10 @@ impl<P: Hosted> Core<P> {
         if planned == Planned::GiveUp {
             // Replicas that differ and have nothing left to do will always differ.
             let ending = match self.why_unsettled(plan) {
-                Some(reason) if !self.has_settled(plan) => Ending::Unsettled(reason),
-                _ => Ending::Settled,
+                _ if self.has_settled(plan) => Ending::Settled,
+                Some(reason) => Ending::Unsettled(reason),
+                None => unfinished_repair(plan, self.world.now())
+                    .map_or(Ending::Settled, Ending::AwaitingRepair),
             };
             self.end(plan, ending);
             return false;
@@ -644,7 +646,7 @@ impl<P: Hosted> Core<P> {
         behind.or_else(
             || match (self.lifecycle.open.len(), busy(plan, |id| self.rest(id))) {
                 (0, Some((id, why))) => Some(format!("{} still {why} after {within}", name(id))),
-                (0, None) => unfinished_repair(plan, now),
+                (0, None) => None,
                 (open, _) => Some(format!("{open} operations are still open after {within}")),
             },
         )
@@ -666,9 +668,10 @@ impl<P: Hosted> Core<P> {
         let (now, last) = (self.world.now(), EventId(self.world.trace().count()));
         self.lifecycle.history.close(now, last, "end-of-run");
         self.lifecycle.open.clear();
+        let awaits_repair = matches!(ending, Ending::AwaitingRepair(_));
         self.lifecycle.phase = Phase::Over(ending);
         let mut state = self.final_state(plan);
-        if state.unsettled.is_none() {
+        if state.unsettled.is_none() || awaits_repair {
             state.probes = Some(probe(plan, self.world.clone()));
         }
         // Who looks on as it runs wants to be told, too; other runs are told of when their report is asked for.

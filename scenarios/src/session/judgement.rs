@@ -6,11 +6,12 @@ use seedbed_sim::{Instant, TraceLevel};
 
 use super::core::{Core, anomaly_view};
 use super::faults::FaultEntry;
-use super::lifecycle::Lifecycle;
+use super::lifecycle::{Ending, Lifecycle};
 use super::plan::Plan;
 use super::protocol::Hosted;
 use crate::checkers::{
-    self, Disturbance, FinalState, JudgeKind, Judgement, Question, Setting, Verdict, judge_final,
+    self, Disturbance, FinalState, JudgeKind, Judgement, Level, Question, Setting, Terms, Verdict,
+    judge_final,
 };
 use crate::file::model::{Expectation, ExpectedVerdict, Scenario, Writes};
 use crate::measures::{self, Divergence, Loss, Typing};
@@ -159,6 +160,13 @@ pub(super) fn judge(
         at,
     };
     judge_expected(&plan.scenario, &question, &mut verdicts);
+    if let Some(Ending::AwaitingRepair(why)) = lifecycle.ending() {
+        judge_liveness_by_probes(why, &question, &mut verdicts);
+    }
+    let last_family = plan.scenario.configuration_at(at).cluster.protocol.family();
+    if !last_family.promises_every_replica() {
+        judge_durability_by_any_replica(&question, &mut verdicts);
+    }
     let family = plan.scenario.cluster.protocol.family();
     if let Some(why) = family.makes_values() {
         let about_values = verdicts
@@ -190,6 +198,38 @@ pub(super) fn judge(
         loss,
         typing: measures::typing(&lifecycle.history, state, &typing),
         divergence: measures::divergence(state),
+    }
+}
+
+/// Waiting for the next periodic repair does not violate liveness. A client that gets no answer still does.
+fn judge_liveness_by_probes(why: &str, question: &Question<'_>, verdicts: &mut [Verdict]) {
+    let state = FinalState {
+        probes: question.finals.and_then(|it| it.probes.clone()),
+        ..FinalState::default()
+    };
+    let question = Question {
+        finals: Some(&state),
+        ..*question
+    };
+    let entry = checkers::find("liveness").expect("it is in the catalog");
+    for verdict in verdicts.iter_mut().filter(|it| it.check == "liveness") {
+        *verdict = entry.verdict(&question, verdict.terms);
+        if verdict.holds() == Some(true) {
+            verdict.judgement = Judgement::NotJudged(why.to_owned());
+        }
+    }
+}
+
+/// Where nothing repairs a replica that missed a write, that write is not lost. An expectation can still name a `level`.
+fn judge_durability_by_any_replica(question: &Question<'_>, verdicts: &mut [Verdict]) {
+    let terms = Terms {
+        level: Some(Level::Any),
+        ..Terms::default()
+    };
+    let entry = checkers::find("durability").expect("it is in the catalog");
+    let has_no_level = |it: &&mut Verdict| it.check == "durability" && it.terms.level.is_none();
+    for verdict in verdicts.iter_mut().filter(has_no_level) {
+        verdict.judgement = entry.verdict(question, terms).judgement;
     }
 }
 

@@ -40,6 +40,8 @@ pub(super) enum Ending {
     Settled,
     /// They did not come so far in the time that the scenario allows; why.
     Unsettled(String),
+    /// All nodes are quiet, but replicas differ until a periodic repair that the scenario does not wait for; why.
+    AwaitingRepair(String),
     /// A million events happened at one instant.
     TimeStandsStill,
     /// A program has a bug: it panicked.
@@ -50,7 +52,7 @@ impl fmt::Display for Ending {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Settled => f.write_str("healed and settled"),
-            Self::Unsettled(why) => f.write_str(why),
+            Self::Unsettled(why) | Self::AwaitingRepair(why) => f.write_str(why),
             Self::TimeStandsStill => {
                 f.write_str("a million events happened at one instant: time stands still")
             }

@@ -33,12 +33,14 @@ pub(super) fn busy(
     })
 }
 
-/// Why the cluster is unsettled, if `settle` is too short for a round of periodic repair. Replicas that differ may yet converge.
+/// Why the final contents cannot be checked, if `settle` is too short for a round of periodic repair. Replicas that differ may yet converge.
 pub(super) fn unfinished_repair(plan: &Plan, now: Instant) -> Option<String> {
     let (scenario, settle) = (plan.scenario.configuration_at(now), plan.scenario.settle);
     let round = scenario.cluster.protocol.family().repair_round(scenario)?;
-    (round > settle).then(|| {
-        format!("the replicas still differ after {settle}, and a round of repair takes {round}")
+    (round >= settle).then(|| {
+        format!(
+            "a round of repair takes {round}, and the run waits only {settle}; lengthen `settle`"
+        )
     })
 }
 

@@ -8,8 +8,12 @@
 //!   n0 ──records──────────────────► n1
 //! ```
 //!
+//! In each period, a replica starts an exchange with every peer that shares a segment with it, so one period repairs all of its keys. In a
+//! cluster of up to three replicas it contacts one peer in turn, since that already compares every pair.
+//!
 //! A lost message ends the exchange. The next one starts from the roots again.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
@@ -22,29 +26,45 @@ use super::note::Note;
 use super::record::Record;
 use super::replica::Replica;
 use super::ring::Segment;
+use super::store::Receipt;
 
 impl Replica {
-    /// Sends the roots of all common segments to the next replica.
+    /// A period of anti-entropy is over.
     pub(super) fn compare_trees(&mut self, cx: &mut Cx<'_>) {
-        let count = self.config.settings.sites.len() as u32;
+        let settings = &self.config.settings;
+        let count = settings.sites.len() as u32;
         self.next_peer = (self.next_peer + 1) % count;
-        if self.next_peer == cx.node().0 {
+        if self.next_peer == self.id.0 {
             self.next_peer = (self.next_peer + 1) % count;
         }
-        let (peer, rings) = (NodeId(self.next_peer), &self.rings);
-        let epoch = self.coordinator.epoch;
-        let common = rings.segments_of(epoch, cx.node());
-        // Which segments a replica of another cluster has, that one knows itself.
-        let has_it = |it: &Segment| {
-            !rings.nodes.contains(&peer) || rings.replicas(epoch, *it).contains(&peer)
-        };
-        let common = common.filter(has_it);
-        let roots: Arc<[_]> = common.map(|it| (it, self.store.tree.root(it))).collect();
-        if !roots.is_empty() && peer != cx.node() {
-            cx.send(peer, Message::Roots(roots));
-        }
-        if let Some(every) = self.config.settings.anti_entropy_every {
+        self.send_roots(
+            |peer| !settings.repairs_in_turn() || peer.0 == self.next_peer,
+            cx,
+        );
+        if let Some(every) = settings.anti_entropy_every {
             cx.set_timer(every, Timer::AntiEntropy);
+        }
+    }
+
+    /// Sends each chosen peer the roots of the segments that it shares with this replica.
+    pub(super) fn send_roots(&self, is_chosen: impl Fn(NodeId) -> bool, cx: &mut Cx<'_>) {
+        let (rings, epoch) = (&self.rings, self.coordinator.epoch);
+        // A replica of another cluster gets all roots, and picks those of its own segments.
+        let all = (0..self.config.settings.sites.len() as u32).map(NodeId);
+        let remote: Vec<NodeId> = all
+            .filter(|it| rings.nodes.binary_search(it).is_err())
+            .collect();
+        let mut by_peer: BTreeMap<NodeId, Vec<(Segment, u64)>> = BTreeMap::new();
+        for segment in rings.segments_of(epoch, self.id) {
+            let root = self.store.tree.root(segment);
+            for peer in rings.replicas(epoch, segment).iter().chain(&remote) {
+                if *peer != self.id && is_chosen(*peer) {
+                    by_peer.entry(*peer).or_default().push((segment, root));
+                }
+            }
+        }
+        for (peer, roots) in by_peer {
+            cx.send(peer, Message::Roots(roots.into()));
         }
     }
 
@@ -128,6 +148,7 @@ impl Replica {
     ) -> Handled {
         for (key, record) in records {
             self.merge(key, record, cx)?;
+            self.confirm_tombstone(from, key, record, cx)?;
         }
         match wanted.is_empty() {
             true => Ok(()),
@@ -135,7 +156,7 @@ impl Replica {
         }
     }
 
-    fn send_records(
+    pub(super) fn send_records(
         &mut self,
         to: NodeId,
         keys: &[Bytes],
@@ -157,7 +178,12 @@ impl Replica {
             });
         }
         let records = records.into();
-        cx.send(to, Message::Records { records, wanted });
+        let answer = Message::Records { records, wanted };
+        if self.config.settings.confirms_tombstones() {
+            // The receiver may remove its own tombstone on seeing this one, so a crash must not undo it.
+            return self.acknowledge(Receipt::Read { to, answer }, cx);
+        }
+        cx.send(to, answer);
         Ok(())
     }
 }

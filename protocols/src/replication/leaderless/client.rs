@@ -4,18 +4,19 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_sim::{Halt, NodeId, Outcome, Reason, RequestId, WallTime};
+use seedbed_sim::{Halt, LocalInstant, NodeId, Outcome, Reason, RequestId, WallTime};
 
 use super::cells::Update;
-use super::config::{ClientConfig, Conflicts, Coordination};
+use super::config::{ClientConfig, Conflicts, Coordination, Hints};
 use super::coordinator::{Answer, Caller, Coordinator, Finished, Response, Task};
 use super::message::{Coordinate, Message, Timer};
 use super::node::{Cx, Handled, Node};
 use super::note::Note;
 use super::record::Record;
 use super::rings::{RingEpoch, Rings};
+use super::timestamps;
 use crate::inspect::{Inspect, Status};
-use crate::kv::{CausalContext, Operation, Reply, Request};
+use crate::kv::{CausalContext, Level, Operation, Reply, Request};
 use crate::replication::calls::{Calls, OpenCall, StoredSize};
 use crate::replication::log::Call;
 use crate::replication::node_role::NodeRole;
@@ -165,25 +166,39 @@ impl Client {
         }
     }
 
-    fn begin(&mut self, open: OpenCall<Delivery>, cx: &mut Cx<'_>) {
-        let operation = &open.details.request.operation;
-        let can_coordinate = matches!(operation, Operation::Get { .. } | Operation::Put { .. });
-        let coordinates = self.config.settings.coordination == Coordination::Client;
-        if coordinates && can_coordinate && open.at.is_none() {
+    fn begin(&mut self, mut open: OpenCall<Delivery>, cx: &mut Cx<'_>) {
+        let (request, settings) = (&open.details.request, &self.config.settings);
+        let can_coordinate = match request.operation {
+            Operation::Get { .. } => true,
+            // The write may need a strict hint, which only a replica can keep.
+            Operation::Put { .. } => request.level != Level::Any || settings.hints != Hints::Strict,
+            _ => false,
+        };
+        if settings.coordination == Coordination::Client && can_coordinate && open.at.is_none() {
             let task = self.task(&open.details.request, cx);
             self.calls.opens(open);
             self.coordinator.begin(task, cx);
-        } else {
-            self.send(open, cx);
+            return;
         }
+        let stamps = timestamps::come_from_clients(settings, &self.config.clusters.extensions);
+        if stamps && !request.operation.is_read() {
+            let context = timestamps::encode(self.next_timestamp(cx));
+            Arc::make_mut(&mut open.details.request).context = context;
+        }
+        self.send(open, cx);
+    }
+
+    fn next_timestamp(&mut self, cx: &Cx<'_>) -> WallTime {
+        let next = WallTime::from_nanos(self.last_timestamp.as_nanos() + 1);
+        self.last_timestamp = next.max(cx.wall_clock());
+        self.last_timestamp
     }
 
     /// A request that this client coordinates. A write gets its next dot for the key.
     fn task(&mut self, request: &Coordinate, cx: &mut Cx<'_>) -> Task {
         let key = request.operation.key();
         let write = (!request.operation.is_read()).then(|| {
-            let next = WallTime::from_nanos(self.last_timestamp.as_nanos() + 1);
-            self.last_timestamp = next.max(cx.wall_clock());
+            let at = self.next_timestamp(cx);
             let counter = self.counters.entry(key.clone()).or_default();
             let mut context = VersionVector::decode(&request.context.0).unwrap_or_default();
             if *counter > 0 {
@@ -197,7 +212,7 @@ impl Client {
                 operation: &request.operation,
                 context: &CausalContext(bytes.into()),
                 actor: self.actor,
-                at: self.last_timestamp,
+                at,
                 settings: &self.config.settings,
             });
             record
@@ -216,12 +231,12 @@ impl Client {
 
     /// Sends a request to a coordinator that was not tried yet, if there is one.
     fn send(&mut self, mut open: OpenCall<Delivery>, cx: &mut Cx<'_>) {
-        let ring = self.rings.of_reads(self.coordinator.epoch);
+        let now = cx.clock().since(LocalInstant::ZERO);
+        let ring = self.rings.of_routing(self.coordinator.epoch, now);
         let segment = ring.segment_of(open.details.request.operation.key());
         let settings = &self.config.settings;
         let tried = &open.details.tried;
         let untried = |it: &&NodeId| !tried.contains(it);
-        let all = ring.replicas(segment).iter().chain(ring.fallbacks(segment));
         let near = |it: &&NodeId| settings.site_of(**it) == self.config.site;
         let replicas = || ring.replicas(segment).iter().filter(untried);
         let nearest: Vec<NodeId> = replicas().filter(near).copied().collect();
@@ -233,7 +248,7 @@ impl Client {
         let to = open
             .at
             .or(drawn)
-            .or_else(|| all.copied().find(|it| untried(&it)));
+            .or_else(|| ring.stand_ins(segment).find(|it| untried(&it)));
         let Some(to) = to else {
             self.calls.opens(open);
             return;

@@ -19,14 +19,16 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_sim::NodeId;
+use seedbed_sim::{NodeId, Span};
 
 use super::config::Settings;
 use super::coordinator::{Caller, Task};
+use super::extensions::Extensions;
 use super::message::{Message, Timer};
 use super::node::{Cx, Handled};
 use super::record::Record;
 use super::replica::Replica;
+use super::ring::Tokens;
 use super::rings::{RingEpoch, Rings};
 use crate::replication::log::Call;
 
@@ -34,19 +36,20 @@ use crate::replication::log::Call;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clusters {
     by_site: BTreeMap<u32, Arc<Rings>>,
+    /// The further settings, which reach every node together with the rings.
+    pub(super) extensions: Extensions,
 }
 
 impl Clusters {
-    pub(super) fn new(settings: &Settings) -> Self {
-        if !settings.cluster_per_site {
-            let only = Arc::new(Rings::new(settings, None));
-            return Self {
-                by_site: BTreeMap::from([(0, only)]),
-            };
-        }
-        let rings = |site: &u32| (*site, Arc::new(Rings::new(settings, Some(*site))));
+    pub(super) fn new(settings: &Settings, extensions: &Extensions) -> Self {
+        let tokens = Tokens::new(settings.sites.len(), settings.virtual_nodes);
+        let rings = |site: Option<u32>| {
+            let rings = Rings::new(settings, extensions, site, &tokens);
+            (site.unwrap_or(0), Arc::new(rings))
+        };
         Self {
-            by_site: settings.sites.iter().map(rings).collect(),
+            by_site: settings.cluster_sites().into_iter().map(rings).collect(),
+            extensions: extensions.clone(),
         }
     }
 
@@ -59,7 +62,17 @@ impl Clusters {
 
     /// All replicas of a key in all clusters, once all members have joined and left.
     pub fn replicas_of(&self, key: &[u8]) -> Vec<NodeId> {
-        let replicas = |rings: &Arc<Rings>| rings.last().replicas(rings.segment_of(key)).to_vec();
+        self.replicas_at(key, Span::MAX)
+    }
+
+    /// The same, once the changes are over that are due by a time, counted from the start of the run.
+    pub fn replicas_at(&self, key: &[u8], at: Span) -> Vec<NodeId> {
+        let replicas = |rings: &Arc<Rings>| {
+            rings
+                .planned_at(at)
+                .replicas(rings.segment_of(key))
+                .to_vec()
+        };
         self.by_site.values().flat_map(replicas).collect()
     }
 }
@@ -81,6 +94,8 @@ pub(super) struct Forward {
     pub(super) to: NodeId,
     /// How often it was sent. Each time another replica gets it.
     times: usize,
+    /// The write, if this node is not a replica of the key and so does not store it.
+    unstored: Option<Record>,
 }
 
 impl Replica {
@@ -100,6 +115,7 @@ impl Replica {
                 call,
                 to: self.id,
                 times: 0,
+                unstored: (!self.replicates(key)).then(|| record.clone()),
             };
             self.forwards.open.insert(open, forward);
             self.send_forward((*site, key), record.clone(), cx);
@@ -133,7 +149,10 @@ impl Replica {
         self.forwards.is_timed = false;
         let open: Vec<(u32, Bytes)> = self.forwards.open.keys().cloned().collect();
         for (site, key) in open {
-            let record = self.store.get(cx.disk(), &key)?;
+            let record = match &self.forwards.open[&(site, key.clone())].unstored {
+                Some(record) => record.clone(),
+                None => self.store.get(cx.disk(), &key)?,
+            };
             self.send_forward((site, &key), record, cx);
         }
         self.forward_later(cx);

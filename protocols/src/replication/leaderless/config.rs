@@ -5,6 +5,7 @@ use std::sync::Arc;
 use seedbed_sim::{NodeId, Span};
 
 use super::clusters::Clusters;
+use super::extensions::Extensions;
 use super::rings::Change;
 use crate::kv::Level;
 use crate::storage::EngineSetup;
@@ -53,7 +54,7 @@ pub enum ReadRepair {
     /// After the client has its answer.
     #[default]
     Asynchronous,
-    /// Before the client has its answer: a quorum then has what the read returns.
+    /// Before the client has its answer, so that as many replicas as the read needed have what it returns.
     Blocking,
     /// Never.
     Off,
@@ -74,7 +75,7 @@ pub enum Hints {
     /// Read repair and anti-entropy have to deliver it.
     #[default]
     Off,
-    /// A replica that coordinates the write keeps a hint, which does not count towards the level. A client keeps none.
+    /// A replica that coordinates the write keeps a hint, which counts only at level `any`. A client keeps none.
     Strict,
     /// Another node stores the write with a hint and counts towards the level: a sloppy quorum.
     Sloppy,
@@ -115,7 +116,7 @@ pub enum Speculation {
     Always,
     /// When it has taken so long.
     After(Span),
-    /// When it takes longer than so many of a thousand of the latest reads.
+    /// When it takes longer than this many per mille of the latest reads. Until there are enough of those, after half the request timeout.
     Percentile(u32),
 }
 
@@ -183,7 +184,7 @@ pub enum Planted {
 pub struct Settings {
     /// The site of each replica, by number. Replicas are the first nodes of the world.
     pub sites: Vec<u32>,
-    /// How many replicas each key has (n). Default: 3.
+    /// How many replicas each key has (n), in all sites together. Default: 3.
     pub copies: u32,
     /// How many tokens each replica has on the ring. Default: 8.
     pub virtual_nodes: u32,
@@ -211,7 +212,7 @@ pub struct Settings {
     pub handoff_every: Span,
     /// How many hints it sends each time; `None`: all. Default: all.
     pub handoff_max: Option<u32>,
-    /// How long a node keeps new hints for a replica that does not take them; `None`: for ever, which is the default. (Cassandra: three hours.)
+    /// How long after a replica has failed new hints are stored for it; `None`: for ever, which is the default. (Cassandra: three hours.)
     pub hint_window: Option<Span>,
     /// How many hints a node keeps at the most; `None`: any number, which is the default.
     pub hints_max: Option<u32>,
@@ -219,9 +220,9 @@ pub struct Settings {
     pub gossip_every: Option<Span>,
     /// From which phi on a silent replica counts as down, where they do. Default: 8.
     pub phi: u32,
-    /// How often a replica compares its hash trees with another replica's; `None`: never. Default: every second.
+    /// How often a replica compares its hash trees with those of its peers; `None`: never. Default: every second.
     pub anti_entropy_every: Option<Span>,
-    /// How long a tombstone is kept; `None`: longer than any run. Default: `None`. (Cassandra keeps them for ten days.)
+    /// How long a tombstone is kept; with sloppy quorums, also until all replicas have it. `None`: longer than any run. Default: `None`. (Cassandra keeps them for ten days.)
     pub tombstone_grace: Option<Span>,
     /// How long a coordinator waits for replicas. Default: 500 ms.
     pub request_timeout: Span,
@@ -292,15 +293,53 @@ impl Settings {
         self.conflicts != Conflicts::LastReceived
     }
 
+    /// Whether a hint counts towards a write at this level.
+    pub(super) fn counts_hints(&self, level: Level) -> bool {
+        self.hints == Hints::Sloppy || self.hints == Hints::Strict && level == Level::Any
+    }
+
+    /// How long periodic anti-entropy takes to compare every replica with all of its peers; `None` if there is none.
+    pub fn anti_entropy_round(&self) -> Option<Span> {
+        let every = self.anti_entropy_every.filter(|_| self.can_repair())?;
+        // Replicas that take turns are out of step after a restart.
+        let periods = if self.repairs_in_turn() {
+            self.sites.len().saturating_sub(1)
+        } else {
+            1
+        };
+        Some(every.saturating_mul(periods as u64))
+    }
+
+    /// Whether a replica contacts just one peer in each period. With up to three replicas, that already compares every pair.
+    pub(super) fn repairs_in_turn(&self) -> bool {
+        self.sites.len() <= 3
+    }
+
     /// The rings on which keys have their places.
     pub fn clusters(&self) -> Clusters {
-        Clusters::new(self)
+        self.clusters_with(&Extensions::default())
+    }
+
+    /// The same, with further settings.
+    ///
+    /// # Panics
+    /// If keys would be left without a replica: see [`copy_counts`](Self::copy_counts).
+    pub fn clusters_with(&self, extensions: &Extensions) -> Clusters {
+        Clusters::new(self, extensions)
     }
 
     /// What the nodes of the cluster are made from.
     pub fn nodes(self) -> Nodes {
+        self.nodes_with(&Extensions::default())
+    }
+
+    /// The same, with further settings.
+    ///
+    /// # Panics
+    /// If keys would be left without a replica: see [`copy_counts`](Self::copy_counts).
+    pub fn nodes_with(self, extensions: &Extensions) -> Nodes {
         Nodes {
-            clusters: Arc::new(self.clusters()),
+            clusters: Arc::new(self.clusters_with(extensions)),
             settings: Arc::new(self),
         }
     }

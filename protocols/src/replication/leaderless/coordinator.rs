@@ -163,8 +163,8 @@ pub(super) struct Coordinator {
 pub(super) struct Finished {
     /// The answer, if the caller has none yet.
     pub(super) answer: Option<Answer>,
-    /// Replicas that have not acknowledged a write.
-    pub(super) missed: Vec<(NodeId, Bytes)>,
+    /// Replicas that have not acknowledged a write, with its key and record.
+    pub(super) missed: Vec<(NodeId, Bytes, Record)>,
 }
 
 impl Coordinator {
@@ -205,7 +205,7 @@ impl Coordinator {
     pub(super) fn can_be_met(&self, request: &Coordinate) -> bool {
         let (is_read, level) = (request.operation.is_read(), request.level);
         // Other nodes can stand in for the replicas of a write.
-        if self.down.is_empty() || !is_read && self.settings.hints == Hints::Sloppy {
+        if self.down.is_empty() || !is_read && self.settings.counts_hints(level) {
             return true;
         }
         let segment = self.rings.segment_of(request.operation.key());
@@ -222,7 +222,11 @@ impl Coordinator {
         let number = self.last_number;
         let expires = cx.set_timer(self.settings.request_timeout, Timer::Expire(number));
         let mut timers = Vec::new();
-        if self.settings.hints == Hints::Sloppy {
+        let has_stand_ins = match task.write {
+            Some(_) => self.settings.counts_hints(task.level),
+            None => self.settings.hints == Hints::Sloppy,
+        };
+        if has_stand_ins {
             timers.push(cx.set_timer(self.settings.fallback_after, Timer::Fallback(number)));
         }
         self.requests.push(Request {
@@ -241,7 +245,7 @@ impl Coordinator {
         let index = self.requests.len() - 1;
         self.ask_others(index, cx);
         self.speculate(index, cx);
-        if self.settings.hints == Hints::Sloppy {
+        if has_stand_ins {
             let down = self.down.clone();
             self.stand_in(index, |it| down.contains(&it.replica), cx);
         }
@@ -370,8 +374,22 @@ impl Coordinator {
         let has_fallback = |replica| asked().any(|it| it.replica == replica && it.node != replica);
         let silent = asked().filter(|it| is_silent(it) && !has_fallback(it.replica));
         let silent: Vec<NodeId> = silent.map(|it| it.replica).collect();
-        let segment = request.segment;
-        let fallbacks = self.rings.of_reads(self.epoch).fallbacks(segment).to_vec();
+        if silent.is_empty() {
+            return;
+        }
+        let is_free =
+            |node: &NodeId| !self.down.contains(node) && asked().all(|it| it.node != *node);
+        // One hint is enough for level `any`, and a coordinator that has a disk knows that it is up itself.
+        let keeps_hint = request.task.level == Level::Any
+            && request.task.write.is_some()
+            && request.stage == Stage::Waiting
+            && self.rings.nodes.contains(&self.id);
+        let itself = keeps_hint.then_some(self.id);
+        let others = self.rings.of_reads(self.epoch).stand_ins(request.segment);
+        let others =
+            others.filter(|it| self.settings.hints == Hints::Sloppy && Some(*it) != itself);
+        let fallbacks = itself.into_iter().chain(others).filter(is_free);
+        let fallbacks: Vec<NodeId> = fallbacks.take(silent.len()).collect();
         for (replica, node) in silent.into_iter().zip(fallbacks) {
             self.ask(index, (node, replica), cx);
         }
@@ -574,11 +592,17 @@ impl Coordinator {
             answers: request.asked.iter().map(answer).collect(),
         });
         cx.note(Note::Coordinated(outcome));
+        let is_covered = |replica| {
+            let mut asked = request.asked.iter();
+            asked.any(|it| it.replica == replica && it.answered_at.is_some())
+        };
         let missed = request
             .asked
             .iter()
-            .filter(|it| it.answered_at.is_none() && !is_read);
-        let missed = missed.map(|it| (it.replica, task.key.clone())).collect();
+            .filter(|it| it.node == it.replica && !is_covered(it.replica));
+        let missed =
+            missed.filter_map(|it| Some((it.replica, task.key.clone(), task.write.clone()?)));
+        let missed = missed.collect();
         if self.finished.len() == FINISHED_MAX {
             self.finished.pop_front();
         }

@@ -14,6 +14,7 @@
 //! - A coordinator that can't reach its level fails at once, with *unavailable* instead of a timeout, and the write has no effect.
 //! - Reads that ask only enough replicas ask those that are up.
 //! - With sloppy quorums, another node stands in for a replica that is down from the beginning.
+//! - The hint window counts from a replica's last heartbeat.
 //!
 //! A replica may be taken for down and be up, and the other way round. Neither is dangerous: quorums decide, whoever is thought to be up.
 //!
@@ -34,7 +35,8 @@ use super::replica::Replica;
 #[derive(Clone, Debug)]
 pub(super) struct Heard {
     heartbeat: u64,
-    at: LocalInstant,
+    /// When the heartbeat last grew.
+    pub(super) at: LocalInstant,
     /// How long it took to grow, the latest times.
     intervals: VecDeque<Span>,
 }

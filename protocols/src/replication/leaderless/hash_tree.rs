@@ -73,6 +73,10 @@ impl HashTree {
         keys
     }
 
+    pub(super) fn all_keys(&self) -> impl Iterator<Item = &Bytes> {
+        self.records.keys().map(|(_, _, key)| key)
+    }
+
     pub(super) fn key_count(&self) -> u64 {
         self.records.len() as u64
     }

@@ -5,44 +5,72 @@
 //!                                       n3 ──hand over──► n2 ──handed over──► n3: the hint goes
 //! ```
 //!
-//! Hints are durable, and may be handed over more than once, which changes nothing. Where their number or the time for which they are kept
-//! is limited, a node refuses others: the write is then missing on its replica until a read or anti-entropy repairs it.
+//! Hints are durable, and may be handed over more than once, which changes nothing. A stand-in of a sloppy quorum stores the write as its own
+//! record, so that reads can find it. A strict hint has a separate record, which later writes of the key reach only through further hints.
+//!
+//! A node refuses hints beyond their limit, and hints for a replica that failed longer ago than the hint window. The write is then missing on
+//! that replica until a read or anti-entropy repairs it.
 
 use std::ops::Bound;
 
 use bytes::Bytes;
-use seedbed_sim::NodeId;
+use seedbed_sim::{Halt, NodeId};
 
-use super::config::Planted;
+use super::config::{Hints, Planted};
 use super::message::{Message, Timer};
 use super::node::{Cx, Handled};
 use super::note::Note;
+use super::record::Record;
 use super::replica::Replica;
 use super::store::Receipt;
 
 impl Replica {
-    /// Whether a hint for a replica is taken. It is not if that replica has taken none for too long, or there are too many.
-    pub(super) fn takes_hint(&mut self, key: &Bytes, replica: NodeId, cx: &mut Cx<'_>) -> bool {
-        let settings = &self.config.settings;
-        let now = cx.clock();
-        let since = *self.hinted_since.entry(replica).or_insert(now);
-        let is_late = settings.hint_window.is_some_and(|it| now.since(since) > it);
-        let count = self.store.hints.len();
-        let is_full = settings.hints_max.is_some_and(|it| count >= it as usize);
-        let is_taken = !is_late && !is_full || self.store.hints.contains_key(key);
-        if !is_taken {
+    /// Stores a write for a replica that has missed it. Returns whether the hint was accepted.
+    pub(super) fn keep_hint(
+        &mut self,
+        key: &Bytes,
+        replica: NodeId,
+        record: &Record,
+        cx: &mut Cx<'_>,
+    ) -> Result<bool, Halt> {
+        if !self.takes_hint(key, replica, cx) {
             let key = key.clone();
             cx.note(Note::RefusedHint { replica, key });
+            return Ok(false);
         }
-        is_taken
+        if self.config.settings.hints == Hints::Strict {
+            let mut hinted = self.store.hinted_record(cx.disk(), key, replica)?;
+            hinted.merge(record, self.config.settings.conflicts);
+            self.store
+                .set_hinted_record(cx.disk(), key, replica, &hinted)?;
+        } else {
+            self.merge(key, record, cx)?;
+        }
+        self.store.set_hint(cx.disk(), key, (replica, true))?;
+        // An acknowledgement that is on its way does not cover this write.
+        self.hints_sent.remove(&(key.clone(), replica));
+        self.hand_over_later(cx);
+        let key = key.clone();
+        cx.note(Note::Hinted { replica, key });
+        self.acknowledge(Receipt::None, cx)?;
+        Ok(true)
     }
 
-    pub(super) fn keep_hint(&mut self, key: &Bytes, replica: NodeId, cx: &mut Cx<'_>) -> Handled {
-        let key = key.clone();
-        self.store.set_hint(cx.disk(), &key, (replica, true))?;
-        self.hand_over_later(cx);
-        cx.note(Note::Hinted { replica, key });
-        self.acknowledge(Receipt::None, cx)
+    /// Whether a hint is within the window and the limit.
+    fn takes_hint(&mut self, key: &Bytes, replica: NodeId, cx: &Cx<'_>) -> bool {
+        let settings = &self.config.settings;
+        let now = cx.clock();
+        // Without gossip, a missed write is the first sign of a failure.
+        let failed_at = match self.rumours.get(&replica) {
+            Some(heard) => heard.at,
+            None => *self.silent_since.entry(replica).or_insert(now),
+        };
+        let is_late = settings
+            .hint_window
+            .is_some_and(|it| now.since(failed_at) > it);
+        let count = self.store.hints.len();
+        let is_full = settings.hints_max.is_some_and(|it| count >= it as usize);
+        !is_late && (!is_full || self.store.hints.contains_key(key))
     }
 
     pub(super) fn hand_over_later(&mut self, cx: &mut Cx<'_>) {
@@ -73,9 +101,17 @@ impl Replica {
             self.handed_over = key.clone();
         }
         for (key, replicas) in due {
-            let record = self.store.get(cx.disk(), &key)?;
+            let own = self.store.get(cx.disk(), &key)?;
             for replica in replicas {
-                let (key, record) = (key.clone(), record.clone());
+                // A hint can outlast a change of the settings, so its kind shows in where its record is.
+                let hinted = self.store.hinted_record(cx.disk(), &key, replica)?;
+                let record = if hinted == Record::default() {
+                    own.clone()
+                } else {
+                    hinted
+                };
+                self.hints_sent.insert((key.clone(), replica));
+                let key = key.clone();
                 cx.send(replica, Message::HandOver { key, record });
             }
             if self.config.settings.planted == Planted::DropHintsWhenSent {
@@ -88,19 +124,27 @@ impl Replica {
 
     /// A replica has taken a hinted record.
     pub(super) fn drop_hint(&mut self, key: &Bytes, replica: NodeId, cx: &mut Cx<'_>) -> Handled {
-        self.hinted_since.remove(&replica);
-        if !self.store.hints.contains_key(key) {
+        if !self.hints_sent.remove(&(key.clone(), replica)) || !self.store.hints.contains_key(key) {
             return Ok(());
         }
         self.store.set_hint(cx.disk(), key, (replica, false))?;
-        let segment = self.rings.segment_of(key);
-        let replicas = self.rings.replicas(self.coordinator.epoch, segment);
-        let is_own = replicas.contains(&self.id);
-        if !is_own && !self.store.hints.contains_key(key) {
+        if !self.replicates(key) && !self.store.hints.contains_key(key) {
             self.store.remove(cx.disk(), key)?;
+            self.draw_actor(cx);
         }
         let key = key.clone();
         cx.note(Note::HandedOver { replica, key });
+        Ok(())
+    }
+
+    /// Hints expire with the key's tombstone: an older write would bring the value back.
+    pub(super) fn discard_hints(&mut self, key: &Bytes, cx: &mut Cx<'_>) -> Handled {
+        for replica in self.store.hints.get(key).cloned().unwrap_or_default() {
+            self.store.set_hint(cx.disk(), key, (replica, false))?;
+            self.hints_sent.remove(&(key.clone(), replica));
+            let key = key.clone();
+            cx.note(Note::RefusedHint { replica, key });
+        }
         Ok(())
     }
 }

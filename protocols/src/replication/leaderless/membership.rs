@@ -15,9 +15,10 @@ use bytes::Bytes;
 use seedbed_sim::{Halt, LocalInstant, NodeId, Span};
 
 use super::config::Planted;
+use super::layout::Transition;
 use super::message::{Message, Timer};
 use super::node::{Cx, Handled};
-use super::note::Note;
+use super::note::{self, Note};
 use super::record::Record;
 use super::replica::Replica;
 use super::ring::Segment;
@@ -59,11 +60,11 @@ impl Replica {
     pub(super) fn plan_changes(&mut self, cx: &mut Cx<'_>) -> Handled {
         let rings = Arc::clone(&self.rings);
         let now = cx.clock().since(LocalInstant::ZERO);
-        for (number, change) in (0..).zip(&rings.changes) {
+        for (number, change) in (0..).zip(&rings.transitions) {
             let before = RingEpoch::before(number);
             let leads = rings.leader(before.next()) == Some(cx.node());
             if leads && self.coordinator.epoch <= before {
-                let left = change.at.saturating_sub(now).max(Span::from_nanos(1));
+                let left = change.at().saturating_sub(now).max(Span::from_nanos(1));
                 cx.set_timer(left, Timer::Change(number));
             }
         }
@@ -93,6 +94,14 @@ impl Replica {
         segments.next().is_some()
     }
 
+    /// Whether it is one of the replicas that store writes to a key.
+    pub(super) fn replicates(&self, key: &[u8]) -> bool {
+        let segment = self.rings.segment_of(key);
+        self.rings
+            .replicas(self.coordinator.epoch, segment)
+            .contains(&self.id)
+    }
+
     /// A change is due.
     pub(super) fn begin_change(&mut self, number: u32, cx: &mut Cx<'_>) -> Handled {
         let before = RingEpoch::before(number);
@@ -100,7 +109,13 @@ impl Replica {
             // The change before it goes on.
             cx.set_timer(RETRY, Timer::Change(number));
         } else if self.coordinator.epoch == before {
-            self.take_step(cx)?;
+            match self.rings.transitions[number as usize] {
+                Transition::Membership(_) => self.take_step(cx)?,
+                Transition::Replication(_) => {
+                    cx.note(Note::Steps(note::NEW_FACTOR));
+                    self.learn(RingEpoch::before(number + 1), cx)?;
+                }
+            }
         }
         Ok(())
     }
@@ -109,9 +124,9 @@ impl Replica {
     fn take_step(&mut self, cx: &mut Cx<'_>) -> Handled {
         let epoch = self.coordinator.epoch.next();
         cx.note(Note::Steps(match epoch.step() {
-            Step::Copying => "its new replicas copy their keys, and get all writes",
-            Step::Moved => "reads go to the new replicas",
-            Step::Settled => "done",
+            Step::Copying => note::COPYING,
+            Step::Moved => note::MOVED,
+            Step::Settled => note::SETTLED,
         }));
         self.learn(epoch, cx)
     }

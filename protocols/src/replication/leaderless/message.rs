@@ -279,11 +279,11 @@ pub enum Timer {
     Expire(u64),
     /// Replica: try to hand hints over.
     HandOver,
-    /// Replica: compare hash trees with the next replica.
+    /// Replica: compare hash trees with other replicas.
     AntiEntropy,
     /// Replica: the tombstone of this key may be old enough to go.
     Reap(Bytes),
-    /// Replica: the change of this number is due.
+    /// Replica: the planned operation with this number is due: a change of the ring, a repair or a cleanup.
     Change(u32),
     /// Replica: tell those again who have not taken the latest step.
     Announce,

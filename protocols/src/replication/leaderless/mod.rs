@@ -25,11 +25,14 @@
 //! # How replicas converge
 //!
 //! - **Read repair** sends the merged record to the replicas whose answer was stale: after the client has its answer, or
-//!   [before](ReadRepair::Blocking), which makes reads and writes of one key linearizable (Attiya, Bar-Noy and Dolev, 1995).
+//!   [before](ReadRepair::Blocking), so that a later quorum read cannot return an older value (Attiya, Bar-Noy and Dolev, 1995).
+//!   That makes a key linearizable only if versions follow the order of writes, which wall-clock timestamps do not guarantee.
 //! - **Hinted handoff** (`hints.rs`): a node that stores a write for an unreachable replica hands it over when that replica answers again.
 //! - **Anti-entropy** (`anti_entropy.rs`): pairs of replicas compare hash trees, and exchange only the records of buckets that differ.
+//!   They do so periodically, or when an operator runs a repair (`maintenance.rs`).
 //!
-//! Whom reads ask, and when they ask one more replica, is told in `reads.rs`; how replicas hear who is down, in `gossip.rs`.
+//! `reads.rs` chooses the replicas that a read asks, and `writes.rs` applies an update. `gossip.rs` detects failures, and `tombstones.rs`
+//! decides when a delete is forgotten.
 //!
 //! # Members that join and leave
 //!
@@ -38,7 +41,8 @@
 //!
 //! # Several data centres
 //!
-//! The copies of a key are spread over sites, and levels say how many of them a request waits for in its own site or in each. Or each site is
+//! The copies of a key are spread over sites, evenly or with a [replication factor](Replication) for each. Levels say how many of them a
+//! request waits for in its own site or in each. Or each site is
 //! a cluster of its own, and they send their writes to each other afterwards (`clusters.rs`).
 //!
 //! # Invariants
@@ -48,14 +52,15 @@
 //! 2. A dot names one write. A replica draws a new actor identifier each time it starts, because what it had not made durable may have
 //!    reached others, and each time it removes a record, because the next write of the key would begin to count from 1 again.
 //! 3. Merging is commutative, associative and idempotent, so records may arrive in any order, and more than once.
-//! 4. A replica answers no coordinator that uses an earlier ring, so quorums overlap while members change.
+//! 4. A replica answers no coordinator that uses an earlier ring, so quorums overlap while members change. They need not overlap
+//!    across a change of the replication factor.
 //! 5. A timed-out write is not rolled back. Some replicas may have it, and a later read may return it.
 //!
 //! # What real systems do and this does not
 //!
 //! - All nodes know from the beginning in which order replicas will join and leave, and learn from messages when. Cassandra agrees on
 //!   that with a consensus protocol, and before version 5.1 left it to gossip, so that two coordinators could use different rings.
-//! - What a replica no longer has to store stays on its disk, as in Cassandra until somebody runs `nodetool cleanup`.
+//! - A replica removes a tombstone as soon as it may. Cassandra waits for a compaction.
 //! - A compare-and-set reads a quorum and then writes one. Cassandra runs Paxos in between, so that nobody else can write meanwhile.
 
 mod anti_entropy;
@@ -65,10 +70,13 @@ mod client;
 mod clusters;
 mod config;
 mod coordinator;
+mod extensions;
 mod gossip;
 mod hash_tree;
 mod hints;
+mod layout;
 mod levels;
+mod maintenance;
 mod membership;
 mod message;
 mod node;
@@ -84,7 +92,10 @@ mod settings;
 mod store;
 #[cfg(test)]
 mod tests;
+mod timestamps;
+mod tombstones;
 mod views;
+mod writes;
 
 pub use client::Client;
 pub use clusters::Clusters;
@@ -92,6 +103,7 @@ pub use config::{
     ClientConfig, Config, Conflicts, Coordination, Hints, Nodes, Planted, ReadRepair, ReadsAsk,
     ReplicaConfig, Restore, Settings, Speculation,
 };
+pub use extensions::{Extensions, Maintenance, Replication, Timestamps};
 pub use message::{Message, Timer};
 use node::Cx;
 pub use node::Node;
@@ -101,4 +113,4 @@ pub use progress::{Overlap, QuorumSizes, ReplicaProgress, RequestProgress, ring_
 pub use record::Record;
 pub use replica::Replica;
 pub use rings::Change;
-pub use settings::SETTINGS;
+pub use settings::{EXTENSIONS, SETTINGS};

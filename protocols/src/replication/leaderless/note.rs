@@ -10,6 +10,17 @@ use super::outcome::Outcome;
 use crate::replication::log::Call;
 use crate::replication::vocabulary::{self, amount, kinds};
 
+// The texts in `Note::Steps` and `Note::Refused` are part of a trace's digest. To reword one, change `step_sentence` or `refusal_reason`.
+pub(super) const COPYING: &str = "its new replicas copy their keys, and get all writes";
+pub(super) const MOVED: &str = "reads go to the new replicas";
+pub(super) const SETTLED: &str = "done";
+pub(super) const NEW_FACTOR: &str = "changed the replication factor, without copying any data";
+pub(super) const REPAIR: &str = "started a repair of all its keys";
+pub(super) const CLEANUP: &str = "removed the keys that it no longer replicates";
+pub(super) const TOO_FEW_REPLICAS: &str = "too few replicas are up";
+pub(super) const TOO_MANY_SIBLINGS: &str = "it has too many siblings";
+pub(super) const OTHER_VALUE: &str = "it has another value";
+
 /// An event. It prints as a sentence without its subject, which is the node.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Note {
@@ -63,7 +74,7 @@ pub enum Note {
         /// How many records it was sent.
         records: u64,
     },
-    /// The leader of a change has taken a step.
+    /// A replica has taken a step of a planned operation: a change of the ring, a repair or a cleanup.
     Steps(&'static str),
     /// A client has sent a call again.
     Retried {
@@ -81,19 +92,19 @@ pub enum Note {
     LateAnswer {
         /// The call.
         call: Call,
-        /// Who answered.
+        /// The node that answered.
         by: NodeId,
     },
-    /// A node keeps no more hints for a replica.
+    /// A node has refused or discarded a hint.
     RefusedHint {
         /// The replica.
         replica: NodeId,
-        /// Whose write it was.
+        /// The key.
         key: Bytes,
     },
-    /// A replica takes another for down.
+    /// A replica has marked another as down.
     Suspects(NodeId),
-    /// A replica has heard of one that it took for down.
+    /// A replica has marked another as up again.
     HearsAgain(NodeId),
     /// A replica was restored from a backup.
     Restored {
@@ -152,10 +163,18 @@ impl Note {
                 format!("repaired {} on {}", text(key), name(*replica))
             }
             Self::Hinted { replica, key } => {
-                format!("keeps a hint: {} for {}", text(key), name(*replica))
+                format!(
+                    "stored a hint for {}, which missed a write of {}",
+                    name(*replica),
+                    text(key)
+                )
             }
             Self::HandedOver { replica, key } => {
-                format!("handed {} over to {}", text(key), name(*replica))
+                format!(
+                    "delivered the hinted write of {} to {}",
+                    text(key),
+                    name(*replica)
+                )
             }
             Self::SentRecords { replica, records } => {
                 let records = amount(*records, "record");
@@ -163,34 +182,66 @@ impl Note {
             }
             Self::Reaped { key } => format!("removed the tombstone of {}", text(key)),
             Self::Copies { segments } => {
-                format!("copies {} of the ring", amount(*segments, "segment"))
+                format!(
+                    "started to copy {} of the ring",
+                    amount(*segments, "segment")
+                )
             }
             Self::HasCopied { records } => {
                 format!(
-                    "was sent {}, and has all of its keys",
+                    "finished copying its segments, after receiving {}",
                     amount(*records, "record")
                 )
             }
-            Self::Steps(step) => format!("changes the ring: {step}"),
+            Self::Steps(step) => step_sentence(step).to_owned(),
             Self::RefusedHint { replica, key } => {
-                format!("keeps no hint: {} for {}", text(key), name(*replica))
+                format!(
+                    "dropped the hint for {}, which missed a write of {}",
+                    name(*replica),
+                    text(key)
+                )
             }
-            Self::Suspects(replica) => format!("takes {} for down", name(*replica)),
-            Self::HearsAgain(replica) => format!("hears again that {} is up", name(*replica)),
+            Self::Suspects(replica) => format!("marked {} as down", name(*replica)),
+            Self::HearsAgain(replica) => format!("marked {} as up again", name(*replica)),
             Self::Restored { records } => {
                 format!(
                     "was restored from a backup with {}",
                     amount(*records, "record")
                 )
             }
-            Self::Refused { key, why } => format!("refused to update {}: {why}", text(key)),
+            Self::Refused { key, why } => format!(
+                "refused a request for {}: {}",
+                text(key),
+                refusal_reason(why)
+            ),
             Self::ManySiblings { key, siblings } => {
-                format!("warns: {} has {}", text(key), amount(*siblings, "sibling"))
+                format!(
+                    "warned that {} has {}",
+                    text(key),
+                    amount(*siblings, "sibling")
+                )
             }
             Self::Retried { call, to } => vocabulary::retried(*call, name(*to)),
             Self::GaveUp { call } => vocabulary::gave_up(*call),
             Self::LateAnswer { call, by } => vocabulary::late_answer(name(*by), *call),
         }
+    }
+}
+
+fn step_sentence(step: &str) -> &str {
+    match step {
+        COPYING => "started a ring change: the new replicas copy their keys and receive all writes",
+        MOVED => "switched reads to the new replicas",
+        SETTLED => "finished the ring change",
+        other => other,
+    }
+}
+
+fn refusal_reason(why: &str) -> &str {
+    match why {
+        TOO_MANY_SIBLINGS => "the key has too many siblings",
+        OTHER_VALUE => "the key does not have the expected value",
+        other => other,
     }
 }
 

@@ -242,7 +242,7 @@ impl<'a> RequestProgress<'a> {
 impl Record {
     /// Whether it has every version of `other`, or a later one.
     pub fn includes(&self, other: &Self) -> bool {
-        self == other || self.covers(other)
+        self == other || self.covers_versions(other)
     }
 
     /// Whether a replica with this record would answer a read with this digest.

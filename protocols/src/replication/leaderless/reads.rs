@@ -66,10 +66,10 @@ impl Coordinator {
             Speculation::Never => return,
             Speculation::Always => return self.ask_one_more(index, cx),
             Speculation::After(span) => span,
-            Speculation::Percentile(per_mille) => match self.percentile(per_mille) {
-                Some(span) => span,
-                None => return,
-            },
+            Speculation::Percentile(per_mille) => self.percentile(per_mille).unwrap_or_else(|| {
+                // Cassandra also starts with half of its read timeout.
+                Span::from_nanos(self.settings.request_timeout.as_nanos() / 2)
+            }),
         };
         let number = self.requests[index].number;
         let timer = cx.set_timer(after, Timer::Speculate(number));

@@ -188,12 +188,17 @@ impl Record {
 
     /// Whether it has everything that another has, so that merging that would change nothing.
     pub(super) fn covers(&self, other: &Self) -> bool {
+        self.covers_versions(other) && self.times() == other.times()
+    }
+
+    /// Whether it has every version of another record, or a later one.
+    pub(super) fn covers_versions(&self, other: &Self) -> bool {
         // Both are sorted by name.
         let mut own = self.cells();
         other.cells().all(|(name, cell)| {
             let found = own.find(|(it, _)| *it >= name);
             found.is_some_and(|(it, own)| it == name && (own == cell || own.covers(cell)))
-        }) && self.times() == other.times()
+        })
     }
 
     /// Whether it holds a set or a list, whose cells change one at a time.

@@ -1,12 +1,11 @@
 //! A replica: stores records, coordinates requests, hands hints over and compares hash trees.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_sim::{Halt, LocalInstant, NodeId, Reason, Span, SyncTicket, WallTime};
+use seedbed_sim::{Halt, LocalInstant, NodeId, Reason, SyncTicket};
 
-use super::cells::Update;
 use super::clusters::Forwards;
 use super::config::{Conflicts, Hints, Planted, ReadRepair, ReplicaConfig};
 use super::coordinator::{Answer, Caller, Coordinator, Finished, Response, Task};
@@ -14,10 +13,11 @@ use super::gossip::Rumours;
 use super::membership::{Announcement, Transfer};
 use super::message::{Coordinate, Message, Timer};
 use super::node::{Cx, Handled, Node};
-use super::note::Note;
+use super::note::{self, Note};
 use super::record::Record;
 use super::rings::Rings;
 use super::store::{Receipt, Store};
+use super::tombstones::PendingRemoval;
 use crate::kv::{CausalContext, Operation};
 use crate::replication::node_role::NodeRole;
 use crate::versioning::ActorId;
@@ -32,15 +32,19 @@ pub struct Replica {
     pub(super) coordinator: Coordinator,
     pub(super) id: NodeId,
     /// Names the writes that it accepts, in this life.
-    actor: ActorId,
+    pub(super) actor: ActorId,
     /// With whom it compares hash trees next.
     pub(super) next_peer: u32,
     /// Whether a timer for handing hints over is set.
     pub(super) hands_over: bool,
     /// The last key whose hint was sent, where not all are sent at a time.
     pub(super) handed_over: Bytes,
-    /// Since when hints for a replica are kept of which it has taken none.
-    pub(super) hinted_since: BTreeMap<NodeId, LocalInstant>,
+    /// The hints that were sent and have not changed since.
+    pub(super) hints_sent: BTreeSet<(Bytes, NodeId)>,
+    /// When each replica first missed a write after its last message.
+    pub(super) silent_since: BTreeMap<NodeId, LocalInstant>,
+    /// The tombstones that wait for other replicas, by key.
+    pub(super) removals: BTreeMap<Bytes, PendingRemoval>,
     /// What it has heard of the others, and its own heartbeat.
     pub(super) rumours: Rumours,
     pub(super) heartbeat: u64,
@@ -71,7 +75,9 @@ impl NodeRole<Node> for Replica {
             next_peer: cx.node().0,
             hands_over: false,
             handed_over: Bytes::new(),
-            hinted_since: BTreeMap::new(),
+            hints_sent: BTreeSet::new(),
+            silent_since: BTreeMap::new(),
+            removals: BTreeMap::new(),
             rumours: Rumours::new(),
             heartbeat: 0,
             transfer: None,
@@ -96,11 +102,13 @@ impl NodeRole<Node> for Replica {
         }
         replica.gossip(cx);
         replica.plan_restores(cx);
+        replica.plan_maintenance(cx);
         replica.plan_changes(cx)?;
         Ok(replica)
     }
 
     fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
+        self.silent_since.remove(&from);
         self.receive(from, message, cx)?;
         self.receive_own(cx)
     }
@@ -118,7 +126,7 @@ impl NodeRole<Node> for Replica {
             }
             Timer::AntiEntropy => self.compare_trees(cx),
             Timer::Reap(key) => self.reap(&key, cx)?,
-            Timer::Change(number) => self.begin_change(number, cx)?,
+            Timer::Change(number) => self.on_planned(number, cx)?,
             Timer::Announce => self.announce(cx),
             Timer::Copy => self.pull_again(cx),
             Timer::Speculate(request) => self.coordinator.on_speculate(request, cx),
@@ -198,12 +206,10 @@ impl Replica {
                 if !self.admits(from, epoch, cx)? {
                     return Ok(());
                 }
-                if hint_for.is_some_and(|replica| !self.takes_hint(&key, replica, cx)) {
-                    return Ok(());
-                }
-                self.merge(&key, &record, cx)?;
-                if let Some(replica) = hint_for {
-                    self.keep_hint(&key, replica, cx)?;
+                match hint_for {
+                    None => self.merge(&key, &record, cx)?,
+                    Some(replica) if self.keep_hint(&key, replica, &record, cx)? => {}
+                    Some(_) => return Ok(()),
                 }
                 let receipt = match request {
                     0 => Receipt::None,
@@ -279,9 +285,9 @@ impl Replica {
             client,
             call,
             operation,
-            context,
             level,
             epoch,
+            ..
         } = &**request;
         if *epoch < self.coordinator.epoch {
             cx.send(*client, Message::Moved(self.coordinator.epoch));
@@ -296,50 +302,20 @@ impl Replica {
             return self.refuse(
                 &caller(None),
                 Reason::Unavailable,
-                (key, "too few replicas are up"),
+                (key, note::TOO_FEW_REPLICAS),
                 cx,
             );
         }
-        let rings = &self.rings;
-        let replicas = rings
-            .of_reads(self.coordinator.epoch)
-            .replicas(rings.segment_of(key));
         let mut write = None;
         let mut then = None;
         if let Operation::CompareAndSet { .. } = operation {
             // First it is read.
             then = Some(Arc::clone(request));
         } else if !operation.is_read() {
-            if !replicas.contains(&self.id) {
-                // A dot needs the current record, which only the replicas of the key have.
-                cx.send(replicas[0], Message::Coordinate(Arc::clone(request)));
+            write = self.accept_write(request, &caller(None), cx)?;
+            if write.is_none() {
                 return Ok(());
             }
-            let mut record = self.store.get(cx.disk(), key)?;
-            record.apply(&Update {
-                operation,
-                context,
-                actor: self.actor,
-                at: cx.wall_clock(),
-                settings: &self.config.settings,
-            });
-            let siblings = record.sibling_count();
-            let settings = &self.config.settings;
-            let most = settings.siblings_max;
-            if most.is_some_and(|most| siblings > most as usize) {
-                let why = (key, "it has too many siblings");
-                return self.refuse(&caller(None), Reason::Refused, why, cx);
-            }
-            // With each write: the limit may have been crossed by one that another replica coordinated.
-            if siblings > settings.siblings_warning as usize {
-                cx.note(Note::ManySiblings {
-                    key: key.clone(),
-                    siblings: siblings as u64,
-                });
-            }
-            self.put(key, &record, cx)?;
-            self.forward(key, &record, cx);
-            write = Some(record);
         }
         let task = Task {
             caller: caller(then),
@@ -352,7 +328,7 @@ impl Replica {
     }
 
     /// Tells a client that its request has had no effect here.
-    fn refuse(
+    pub(super) fn refuse(
         &mut self,
         caller: &Caller,
         reason: Reason,
@@ -372,10 +348,8 @@ impl Replica {
             self.answer(answer, cx)?;
         }
         if self.config.settings.hints == Hints::Strict {
-            for (replica, key) in finished.missed {
-                if self.takes_hint(&key, replica, cx) {
-                    self.keep_hint(&key, replica, cx)?;
-                }
+            for (replica, key, record) in finished.missed {
+                self.keep_hint(&key, replica, &record, cx)?;
             }
         }
         Ok(())
@@ -416,7 +390,7 @@ impl Replica {
             unreachable!("only this depends on a read");
         };
         if value != *expected {
-            return self.refuse(caller, Reason::Refused, (key, "it has another value"), cx);
+            return self.refuse(caller, Reason::Refused, (key, note::OTHER_VALUE), cx);
         }
         let put = Coordinate {
             operation: Operation::Put {
@@ -454,44 +428,10 @@ impl Replica {
 
     pub(super) fn put(&mut self, key: &Bytes, record: &Record, cx: &mut Cx<'_>) -> Handled {
         self.store.put(cx.disk(), key, record)?;
+        self.cancel_removal(key, cx);
         if let Some(deleted_at) = record.deleted_at() {
             self.reap_later(key.clone(), deleted_at, cx);
         }
-        Ok(())
-    }
-
-    /// How long a tombstone is still to be kept, by this node's clock; `None`: for ever.
-    fn grace_left(&self, deleted_at: WallTime, cx: &Cx<'_>) -> Option<Span> {
-        let settings = &self.config.settings;
-        let grace = match settings.planted {
-            Planted::ReapAtOnce => Span::ZERO,
-            _ => settings.tombstone_grace?,
-        };
-        let due = deleted_at.as_nanos().saturating_add(grace.as_nanos());
-        let left = due.saturating_sub(cx.wall_clock().as_nanos());
-        Some(Span::from_nanos(left))
-    }
-
-    /// Sets a timer for the end of the grace period of a tombstone.
-    fn reap_later(&self, key: Bytes, deleted_at: WallTime, cx: &mut Cx<'_>) {
-        if let Some(left) = self.grace_left(deleted_at, cx) {
-            cx.set_timer(left, Timer::Reap(key));
-        }
-    }
-
-    /// Removes a tombstone if its grace period is over.
-    fn reap(&mut self, key: &Bytes, cx: &mut Cx<'_>) -> Handled {
-        let Some(deleted_at) = self.store.get(cx.disk(), key)?.deleted_at() else {
-            return Ok(());
-        };
-        // A clock may have been set back, or the key deleted again.
-        if self.grace_left(deleted_at, cx) != Some(Span::ZERO) {
-            self.reap_later(key.clone(), deleted_at, cx);
-            return Ok(());
-        }
-        self.store.remove(cx.disk(), key)?;
-        self.draw_actor(cx);
-        cx.note(Note::Reaped { key: key.clone() });
         Ok(())
     }
 

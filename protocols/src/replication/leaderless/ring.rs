@@ -10,17 +10,46 @@
 //!             ▲ key: n2, n1, then n0
 //! ```
 
+use std::collections::BTreeSet;
+use std::sync::Arc;
+
 use seedbed_sim::NodeId;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
+
+use super::layout::{Copies, Layout};
 
 /// The ring of a cluster. See the [module](self).
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ring {
-    /// Where segments end, in order. What comes after the last belongs to the first.
-    ends: Vec<u64>,
-    /// For each segment, all members in the order of preference.
-    preferences: Vec<Vec<NodeId>>,
+    tokens: Tokens,
+    /// By node: whether it is a member.
+    members: Vec<bool>,
     copies: usize,
+    /// The `copies` replicas of each segment, one segment after the other.
+    replicas: Vec<NodeId>,
+    /// By node: the segments that it replicates, in order.
+    segments: Vec<Vec<Segment>>,
+    /// By segment. It takes tokens × members entries, so the rings of a cluster leave it empty and use `stand_ins`.
+    fallbacks: Vec<Vec<NodeId>>,
+}
+
+/// The tokens of all nodes, in order. Each ends a segment, and what comes after the last belongs to the first. The rings of a cluster share them.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub(super) struct Tokens(Arc<[(u64, NodeId)]>);
+
+impl Tokens {
+    pub(super) fn new(node_count: usize, virtual_nodes: u32) -> Self {
+        assert!(virtual_nodes > 0, "a replica has tokens");
+        let nodes = (0..node_count as u32).map(NodeId);
+        let tokens = nodes.flat_map(|node| {
+            let seed = u64::from(node.0);
+            let token = move |number: u32| (xxh3_64_with_seed(&number.to_le_bytes(), seed), node);
+            (0..virtual_nodes).map(token)
+        });
+        let mut tokens: Vec<(u64, NodeId)> = tokens.collect();
+        tokens.sort_unstable();
+        Self(tokens.into())
+    }
 }
 
 /// A part of the ring, by its place in the order of hashes. All keys of a segment have the same replicas.
@@ -39,7 +68,7 @@ impl KeyHash {
 
 impl Ring {
     /// A ring of one replica for each entry of `sites`, which is its site. The copies of a key are spread over sites as evenly as
-    /// possible.
+    /// possible. It lists the [fallbacks](Self::fallbacks) of every segment, which takes memory for tokens × replicas entries.
     ///
     /// # Panics
     /// Without replicas, tokens or copies.
@@ -53,33 +82,45 @@ impl Ring {
     /// # Panics
     /// Without members, tokens or copies.
     pub fn with_members(sites: &[u32], members: &[bool], virtual_nodes: u32, copies: u32) -> Self {
-        let member_count = members.iter().filter(|it| **it).count();
-        assert!(member_count > 0, "a ring has members");
-        assert!(virtual_nodes > 0, "a replica has tokens");
+        let layout = Layout {
+            members: members.to_vec(),
+            copies: Copies::Total(copies),
+        };
+        let mut ring = Self::of_layout(Tokens::new(sites.len(), virtual_nodes), sites, &layout);
+        ring.fallbacks = ring
+            .segments()
+            .map(|it| ring.stand_ins(it).collect())
+            .collect();
+        ring
+    }
+
+    /// A ring of a cluster. It takes memory for tokens × copies entries.
+    pub(super) fn of_layout(tokens: Tokens, sites: &[u32], layout: &Layout) -> Self {
+        let copies = layout.copy_count(sites);
         assert!(copies > 0, "a key has replicas");
-        let nodes = (0..sites.len() as u32).map(NodeId);
-        let tokens = nodes.flat_map(|node| {
-            let seed = u64::from(node.0);
-            let token = move |number: u32| (xxh3_64_with_seed(&number.to_le_bytes(), seed), node);
-            (0..virtual_nodes).map(token)
-        });
-        let mut tokens: Vec<(u64, NodeId)> = tokens.collect();
-        tokens.sort_unstable();
-        let copies = (copies as usize).min(member_count);
-        let of_members = sites
-            .iter()
-            .zip(members)
-            .filter(|(_, is_member)| **is_member);
-        let mut all_sites: Vec<u32> = of_members.map(|(site, _)| *site).collect();
-        all_sites.sort_unstable();
-        all_sites.dedup();
-        let share = copies.div_ceil(all_sites.len());
-        let preference =
-            |first: usize| preference(&tokens, first, (sites, members), (copies, share));
+        let mut candidates = Candidates::new(sites, layout, copies);
+        // The last segment continues clockwise with the first tokens.
+        for (_, node) in tokens.0.iter().rev() {
+            candidates.prepend(*node);
+        }
+        let mut replicas = vec![NodeId(0); tokens.0.len() * copies];
+        for ((_, node), chosen) in tokens.0.iter().zip(replicas.chunks_mut(copies)).rev() {
+            candidates.prepend(*node);
+            candidates.choose(chosen);
+        }
+        let mut segments = vec![Vec::new(); sites.len()];
+        for (segment, chosen) in (0..).map(Segment).zip(replicas.chunks(copies)) {
+            for node in chosen {
+                segments[node.index()].push(segment);
+            }
+        }
         Self {
-            ends: tokens.iter().map(|(token, _)| *token).collect(),
-            preferences: (0..tokens.len()).map(preference).collect(),
+            tokens,
+            members: layout.members.clone(),
             copies,
+            replicas,
+            segments,
+            fallbacks: Vec::new(),
         }
     }
 
@@ -89,68 +130,155 @@ impl Ring {
     }
 
     pub(super) fn segment_at(&self, KeyHash(hash): KeyHash) -> Segment {
-        let index = self.ends.partition_point(|end| *end < hash);
-        Segment((index % self.ends.len()) as u32)
+        let index = self.tokens.0.partition_point(|(end, _)| *end < hash);
+        Segment((index % self.tokens.0.len()) as u32)
     }
 
     /// The replicas of a segment's keys.
     pub fn replicas(&self, segment: Segment) -> &[NodeId] {
-        &self.preferences[segment.0 as usize][..self.copies]
+        &self.replicas[segment.0 as usize * self.copies..][..self.copies]
     }
 
     /// The nodes that stand in for unreachable replicas, in order.
     pub fn fallbacks(&self, segment: Segment) -> &[NodeId] {
-        &self.preferences[segment.0 as usize][self.copies..]
+        &self.fallbacks[segment.0 as usize]
+    }
+
+    /// The same nodes, found by walking the ring clockwise.
+    pub(super) fn stand_ins(&self, segment: Segment) -> impl Iterator<Item = NodeId> + '_ {
+        let mut is_left = self.members.clone();
+        for replica in self.replicas(segment) {
+            is_left[replica.index()] = false;
+        }
+        let count = is_left.iter().filter(|it| **it).count();
+        let (before, after) = self.tokens.0.split_at(segment.0 as usize);
+        let clockwise = after.iter().chain(before).map(|(_, node)| *node);
+        clockwise
+            .filter(move |node| std::mem::take(&mut is_left[node.index()]))
+            .take(count)
     }
 
     /// All segments.
     pub fn segments(&self) -> impl Iterator<Item = Segment> + use<> {
-        (0..self.ends.len() as u32).map(Segment)
+        (0..self.tokens.0.len() as u32).map(Segment)
     }
 
     /// The segments that a node replicates.
     pub fn segments_of(&self, node: NodeId) -> impl Iterator<Item = Segment> + '_ {
-        self.segments()
-            .filter(move |it| self.replicas(*it).contains(&node))
+        self.segments
+            .get(node.index())
+            .into_iter()
+            .flatten()
+            .copied()
     }
 
     /// Where a segment lies, in thousandths of the ring. The first one also covers what comes after the last token.
     pub fn extents(&self, segment: Segment) -> Vec<(u64, u64)> {
         let thousandth = |hash: u64| ((u128::from(hash) * 1000) >> 64) as u64;
-        let end = |index: usize| self.ends.get(index).copied().map(thousandth);
+        let end = |index: usize| self.tokens.0.get(index).map(|(end, _)| thousandth(*end));
         let index = segment.0 as usize;
         let own_end = end(index).unwrap_or(1000);
         match index {
-            0 => vec![(0, own_end), (end(self.ends.len() - 1).unwrap_or(0), 1000)],
+            0 => vec![
+                (0, own_end),
+                (end(self.tokens.0.len() - 1).unwrap_or(0), 1000),
+            ],
             _ => vec![(end(index - 1).unwrap_or(0), own_end)],
         }
     }
 }
 
-/// All members in the order in which they are preferred for a segment: first the replicas, no site with more than its share of them.
-fn preference(
-    tokens: &[(u64, NodeId)],
-    first: usize,
-    (sites, members): (&[u32], &[bool]),
-    (copies, share): (usize, usize),
-) -> Vec<NodeId> {
-    let site = |node: &NodeId| sites[node.index()];
-    let mut is_known: Vec<bool> = members.iter().map(|is_member| !is_member).collect();
-    let clockwise = tokens[first..].iter().chain(&tokens[..first]);
-    let new = clockwise.filter(|(_, node)| !std::mem::replace(&mut is_known[node.index()], true));
-    let order: Vec<NodeId> = new.map(|(_, node)| *node).take(sites.len()).collect();
-    let mut replicas: Vec<NodeId> = Vec::with_capacity(copies);
-    for node in &order {
-        let of_site = replicas.iter().filter(|it| site(it) == site(node)).count();
-        if replicas.len() < copies && of_site < share {
-            replicas.push(*node);
+/// The members that can become replicas of a segment, in clockwise order from its token. It is updated token by token, counterclockwise.
+struct Candidates {
+    /// By node: the index of its site in `sites`; `None` if it holds no copies.
+    site_of: Vec<Option<usize>>,
+    sites: Vec<SiteQuota>,
+    clockwise: Vec<NodeId>,
+}
+
+struct SiteQuota {
+    /// How many copies the site should have.
+    share: usize,
+    /// How many it can have if other sites have fewer members than their share.
+    most: usize,
+    /// How many of its nodes are among the candidates.
+    listed: usize,
+    /// How many were chosen for the current segment.
+    chosen: usize,
+}
+
+impl Candidates {
+    fn new(sites: &[u32], layout: &Layout, copies: usize) -> Self {
+        let used: BTreeSet<u32> = layout.holders(sites).map(|it| sites[it.index()]).collect();
+        let mut site_of = vec![None; sites.len()];
+        for node in layout.holders(sites) {
+            site_of[node.index()] = used.iter().position(|it| *it == sites[node.index()]);
+        }
+        let quota = |site: &u32| {
+            let (share, most) = match &layout.copies {
+                Copies::Total(_) => (copies.div_ceil(used.len()), copies),
+                Copies::PerSite(all) => (all[site] as usize, all[site] as usize),
+            };
+            SiteQuota {
+                share,
+                most,
+                listed: 0,
+                chosen: 0,
+            }
+        };
+        Self {
+            site_of,
+            sites: used.iter().map(quota).collect(),
+            clockwise: Vec::new(),
         }
     }
-    let rest = order.into_iter().filter(|it| !replicas.contains(it));
-    let rest: Vec<NodeId> = rest.collect();
-    // A site may have fewer nodes than its share.
-    replicas.extend(rest);
-    replicas
+
+    /// Moves on to the previous token, which belongs to this node.
+    fn prepend(&mut self, node: NodeId) {
+        let Some(site) = self.site_of[node.index()] else {
+            return;
+        };
+        let quota = &mut self.sites[site];
+        let replaced = self
+            .clockwise
+            .iter()
+            .position(|it| *it == node)
+            .or_else(|| {
+                let is_of_site = |it: &NodeId| self.site_of[it.index()] == Some(site);
+                self.clockwise
+                    .iter()
+                    .rposition(is_of_site)
+                    .filter(|_| quota.listed == quota.most)
+            });
+        match replaced {
+            Some(index) => {
+                self.clockwise.remove(index);
+            }
+            None => quota.listed += 1,
+        }
+        self.clockwise.insert(0, node);
+    }
+
+    /// Chooses the first candidates, with no site above its share. If a site has too few members, the skipped candidates make up for them.
+    fn choose(&mut self, replicas: &mut [NodeId]) {
+        self.sites.iter_mut().for_each(|it| it.chosen = 0);
+        let mut free = replicas.iter_mut();
+        let mut skipped = Vec::new();
+        for node in &self.clockwise {
+            let site = self.site_of[node.index()].expect("a candidate holds copies");
+            let quota = &mut self.sites[site];
+            if quota.chosen == quota.share {
+                skipped.push(*node);
+                continue;
+            }
+            let Some(place) = free.next() else {
+                return;
+            };
+            *place = *node;
+            quota.chosen += 1;
+        }
+        free.zip(skipped).for_each(|(place, node)| *place = node);
+    }
 }
 
 #[cfg(test)]
@@ -184,6 +312,79 @@ mod tests {
             let replicas = ring.replicas(segment).iter();
             let in_first = replicas.filter(|it| sites[it.index()] == 0).count();
             assert_eq!(in_first, 2);
+        }
+    }
+
+    /// The definition: walk the ring from the segment, take no more than a share from each site, and then take the others.
+    fn preference(ring: &Ring, segment: Segment, sites: &[u32]) -> Vec<NodeId> {
+        let (before, after) = ring.tokens.0.split_at(segment.0 as usize);
+        let mut order: Vec<NodeId> = Vec::new();
+        for (_, node) in after.iter().chain(before) {
+            if ring.members[node.index()] && !order.contains(node) {
+                order.push(*node);
+            }
+        }
+        let used: BTreeSet<u32> = order.iter().map(|it| sites[it.index()]).collect();
+        let mut chosen: Vec<NodeId> = Vec::new();
+        for node in &order {
+            let of_site = chosen
+                .iter()
+                .filter(|it| sites[it.index()] == sites[node.index()]);
+            if chosen.len() < ring.copies && of_site.count() < ring.copies.div_ceil(used.len()) {
+                chosen.push(*node);
+            }
+        }
+        order.retain(|it| !chosen.contains(it));
+        [chosen, order].concat()
+    }
+
+    #[test]
+    fn placement_agrees_with_its_definition() {
+        for sites in [[0; 7], [0, 0, 0, 0, 0, 0, 9], [4, 1, 4, 2, 2, 4, 4]] {
+            for (absent, copies) in (0..8).flat_map(|it| (1..=8).map(move |copies| (it, copies))) {
+                let members: Vec<bool> = (0..7).map(|it| it != absent).collect();
+                let ring = Ring::with_members(&sites, &members, 3, copies);
+                for segment in ring.segments() {
+                    let found = [ring.replicas(segment), ring.fallbacks(segment)].concat();
+                    assert_eq!(
+                        found,
+                        preference(&ring, segment, &sites),
+                        "{sites:?}, {copies}"
+                    );
+                }
+            }
+        }
+    }
+
+    #[test]
+    fn the_ring_of_a_cluster_has_entries_in_proportion_to_its_tokens() {
+        let layout = Layout {
+            members: vec![true; 300],
+            copies: Copies::Total(3),
+        };
+        let ring = Ring::of_layout(Tokens::new(300, 16), &[0; 300], &layout);
+        let indexed: usize = ring.segments.iter().map(Vec::len).sum();
+        let fallbacks: usize = ring.fallbacks.iter().map(Vec::len).sum();
+        assert_eq!(ring.replicas.len() + indexed + fallbacks, 300 * 16 * 3 * 2);
+        assert_eq!(ring.stand_ins(Segment(7)).count(), 297);
+    }
+
+    #[test]
+    fn each_site_gets_its_own_number_of_copies() {
+        let sites = [0, 0, 0, 0, 1, 1, 1, 2, 3];
+        let layout = Layout {
+            members: vec![true; 9],
+            copies: Copies::PerSite(BTreeMap::from([(0, 3), (1, 1), (3, 2)])),
+        };
+        let ring = Ring::of_layout(Tokens::new(9, 8), &sites, &layout);
+        for segment in ring.segments() {
+            let mut found: Vec<u32> = ring
+                .replicas(segment)
+                .iter()
+                .map(|it| sites[it.index()])
+                .collect();
+            found.sort_unstable();
+            assert_eq!(found, [0, 0, 0, 1, 3], "the last site has only one node");
         }
     }
 

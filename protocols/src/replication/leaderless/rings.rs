@@ -11,13 +11,17 @@
 //! Every step has a number, the *epoch* of the ring, which requests carry. A replica refuses requests of earlier epochs. A step
 //! begins when a majority of the replicas of each key, old and new, have taken the one before, so coordinators that are two steps
 //! apart never both get their quorums. Quorums of neighbouring steps overlap.
+//!
+//! A new replication factor skips the first two steps. Nothing is copied, so quorums before and after it need not overlap until a repair.
 
 use std::borrow::Cow;
 
 use seedbed_sim::{NodeId, Span};
 
 use super::config::Settings;
-use super::ring::{KeyHash, Ring, Segment};
+use super::extensions::Extensions;
+use super::layout::{Layout, Layouts, Transition};
+use super::ring::{KeyHash, Ring, Segment, Tokens};
 
 /// A replica that joins or leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -101,7 +105,7 @@ pub struct Rings {
     rings: Vec<Ring>,
     /// All replicas that are members at any time.
     pub(super) nodes: Vec<NodeId>,
-    pub(super) changes: Vec<Change>,
+    pub(super) transitions: Vec<Transition>,
     leaders: Vec<NodeId>,
 }
 
@@ -109,40 +113,30 @@ impl Rings {
     /// The rings of a cluster with these settings, which has the replicas of one site or of all.
     ///
     /// # Panics
-    /// If nobody is left on the ring.
-    pub(super) fn new(settings: &Settings, site: Option<u32>) -> Self {
-        let Settings {
-            sites,
-            virtual_nodes,
-            copies,
-            changes,
-            ..
-        } = settings;
-        let is_here = |node: NodeId| site.is_none_or(|site| sites[node.index()] == site);
+    /// If keys are left without a replica.
+    pub(super) fn new(
+        settings: &Settings,
+        extensions: &Extensions,
+        site: Option<u32>,
+        tokens: &Tokens,
+    ) -> Self {
+        let sites = &settings.sites;
         let nodes = (0..sites.len() as u32).map(NodeId);
-        let nodes: Vec<NodeId> = nodes.filter(|it| is_here(*it)).collect();
-        let changes: Vec<Change> = changes
-            .iter()
-            .filter(|it| is_here(it.node))
-            .copied()
-            .collect();
-        let mut members = members(&changes, sites.len());
-        for (index, is_member) in members.iter_mut().flat_map(|it| it.iter_mut().enumerate()) {
-            *is_member &= is_here(NodeId(index as u32));
-        }
-        let ring = |it: &Vec<bool>| Ring::with_members(sites, it, *virtual_nodes, *copies);
-        let leader = |(change, members): (&Change, &Vec<bool>)| match change.joins {
-            true => change.node,
-            false => {
-                let first = members.iter().position(|is_member| *is_member);
-                NodeId(first.expect("a ring has members") as u32)
-            }
+        let nodes = nodes.filter(|it| site.is_none_or(|site| settings.site_of(*it) == site));
+        let Layouts {
+            layouts,
+            transitions,
+        } = Layouts::new(settings, extensions, site);
+        let ring = |layout| Ring::of_layout(tokens.clone(), sites, layout);
+        let leader = |(transition, layout): (&Transition, &Layout)| match transition {
+            Transition::Membership(change) if change.joins => change.node,
+            _ => layout.holders(sites).next().expect("a key has replicas"),
         };
         Self {
-            rings: members.iter().map(ring).collect(),
-            leaders: changes.iter().zip(&members[1..]).map(leader).collect(),
-            nodes,
-            changes,
+            rings: layouts.iter().map(ring).collect(),
+            leaders: transitions.iter().zip(&layouts[1..]).map(leader).collect(),
+            nodes: nodes.collect(),
+            transitions,
         }
     }
 
@@ -158,6 +152,28 @@ impl Rings {
     /// The ring after all changes.
     pub fn last(&self) -> &Ring {
         self.rings.last().expect("there is one")
+    }
+
+    /// The ring after the changes that are due by a time, counted from the start of the run.
+    pub(super) fn planned_at(&self, at: Span) -> &Ring {
+        &self.rings[self
+            .transitions
+            .iter()
+            .take_while(|it| it.at() <= at)
+            .count()]
+    }
+
+    /// The ring on which a client looks for a coordinator. Like a driver that follows schema changes, it knows of a new replication factor in time.
+    pub(super) fn of_routing(&self, epoch: RingEpoch, now: Span) -> &Ring {
+        let is_due = |it: &&Transition| matches!(it, Transition::Replication(at) if *at <= now);
+        match self.transitions[epoch.changes()..]
+            .iter()
+            .take_while(is_due)
+            .count()
+        {
+            0 => self.of_reads(epoch),
+            due => &self.rings[epoch.changes() + due],
+        }
     }
 
     /// The ring whose replicas answer reads.
@@ -184,10 +200,11 @@ impl Rings {
         epoch: RingEpoch,
         node: NodeId,
     ) -> impl Iterator<Item = Segment> + '_ {
-        let rings = self.of_writes(epoch);
-        let is_of = move |ring: &Ring, segment| ring.replicas(segment).contains(&node);
-        let segments = rings[0].segments();
-        segments.filter(move |segment| rings.iter().any(|ring| is_of(ring, *segment)))
+        let rings = self.of_writes(epoch).iter();
+        let mut segments: Vec<Segment> = rings.flat_map(|it| it.segments_of(node)).collect();
+        segments.sort_unstable();
+        segments.dedup();
+        segments.into_iter()
     }
 
     /// The segments that a node gets in a change, each with its old replicas: first those that give it away, which may have writes that
@@ -196,14 +213,13 @@ impl Rings {
         let [old, new] = self.of_writes(epoch) else {
             return Vec::new();
         };
-        let is_gain =
-            |it: &Segment| new.replicas(*it).contains(&node) && !old.replicas(*it).contains(&node);
+        let is_gain = |it: &Segment| !old.replicas(*it).contains(&node);
         let gain = |segment| {
             let mut sources = old.replicas(segment).to_vec();
             sources.sort_by_key(|it| new.replicas(segment).contains(it));
             (segment, sources)
         };
-        new.segments().filter(is_gain).map(gain).collect()
+        new.segments_of(node).filter(is_gain).map(gain).collect()
     }
 
     /// Whether a majority of the replicas of each segment, old and new, are among some nodes.

@@ -1,6 +1,7 @@
 //! The settings of a leaderless cluster, declared once. See [`settings`](crate::settings).
 
 use super::config::{Conflicts, Coordination, Hints, ReadRepair, ReadsAsk, Settings};
+use super::extensions::{Extensions, Timestamps};
 use crate::settings::{
     Form, Setting, duration, flag, level, number, optional_duration, optional_number, structured,
     word,
@@ -10,7 +11,7 @@ use crate::settings::{
 pub const SETTINGS: &[Setting<Settings>] = &[
     number!(
         "copies",
-        "how many replicas hold each key (n). The key's hash on a ring selects them; if replicas have a `site`, copies are spread over the sites",
+        "how many replicas hold each key (n), in all sites together. The key's hash on a ring selects them; if replicas have a `site`, copies are spread evenly over the sites, unless `replication` gives a number for each",
         1..=1_000,
         copies
     ),
@@ -55,19 +56,19 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     structured!(
         "speculative_retry",
-        "when a read with `reads_ask = \"enough\"` asks one more replica. `never`: it waits for those that it asked. `always`: at once. `20ms`: after this or any other duration. `p99`: after this or any other percentile of recent read latencies",
+        "when a read with `reads_ask = \"enough\"` asks one more replica. `never`: it waits for those that it asked. `always`: at once. `20ms`: after this or any other duration. `p99`: after this or any other percentile of recent read latencies, or after half of `request_timeout` until the coordinator has seen 16 reads",
         "`\"never\"`",
         speculative_retry
     ),
     word!(
         "hints",
-        "what happens to a write for an unreachable replica. `off`: it is left to read repair and anti-entropy. `strict`: the coordinating replica keeps a hint and delivers the write later. `sloppy`: another node accepts the write with a hint, and counts towards the level",
+        "what happens to a write for an unreachable replica. `off`: it is left to read repair and anti-entropy. `strict`: the coordinating replica keeps a hint, which counts only at level `any`, and delivers the write later. `sloppy`: another node accepts the write with a hint, and counts towards the level",
         Hints::CATALOG,
         hints
     ),
     duration!(
         "fallback_after",
-        "how long a replica may be silent before another node stands in for it, with `sloppy` hints",
+        "how long a replica may be silent before another node stands in for it, with `sloppy` hints or at level `any`",
         fallback_after
     ),
     duration!(
@@ -83,7 +84,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
     optional_duration!(
         "hint_window",
-        "the limit on how long a node keeps storing new hints for an unresponsive replica",
+        "how long after a replica's failure nodes still store new hints for it. With `gossip_every`, it counts from the replica's last heartbeat; otherwise from the first write that the node could not deliver",
         hint_window
     ),
     optional_number!(
@@ -103,14 +104,15 @@ pub const SETTINGS: &[Setting<Settings>] = &[
         1..=16,
         phi
     ),
-    optional_duration!(
+    structured!(
         "anti_entropy_every",
-        "how often replicas compare their hash trees",
+        "how often each replica repairs all of its keys, by comparing hash trees with its peers. `200ms`: five times a second. `1s`: every second. `7d`: weekly, or after any other duration. `never`: only reads, hints and `repair` update a stale replica",
+        "`\"1s\"`",
         anti_entropy_every
     ),
     optional_duration!(
         "tombstone_grace",
-        "how long tombstones are kept; if unset, for the whole run",
+        "how long tombstones are kept; if unset, for the whole run. With `sloppy` hints, a tombstone also stays until all replicas of its key have it",
         tombstone_grace
     ),
     duration!(
@@ -168,5 +170,33 @@ pub const SETTINGS: &[Setting<Settings>] = &[
         "replicas that are restored from a backup during the run",
         "none",
         restores
+    ),
+];
+
+/// The settings of [`Extensions`], which a file lists after the others.
+pub const EXTENSIONS: &[Setting<Extensions>] = &[
+    structured!(
+        "replication",
+        "the number of copies in each site, and changes to the number of copies during the run",
+        "none",
+        replication
+    ),
+    structured!(
+        "repair",
+        "repairs at chosen times, in addition to those of `anti_entropy_every`",
+        "none",
+        repairs
+    ),
+    structured!(
+        "cleanup",
+        "times at which replicas remove the keys that they no longer replicate",
+        "none",
+        cleanups
+    ),
+    word!(
+        "timestamps",
+        "whose clock stamps a write, with `last-write-wins`. `coordinator`: that of the node that coordinates it. `client`: that of the client, whichever node coordinates it",
+        Timestamps::CATALOG,
+        timestamps
     ),
 ];

@@ -24,6 +24,9 @@ use crate::storage::{
 /// Hints are stored under this prefix and their key. Users' keys begin with another letter.
 const HINT: u8 = b'h';
 
+/// Begins the keys of the records of strict hints, in which a replica and a key follow.
+const HINTED_RECORD: u8 = b'r';
+
 /// Begins the keys of backups, in which a number and the key of a record follow.
 const BACKUP: u8 = b'b';
 
@@ -227,7 +230,39 @@ impl Store {
         if nodes.is_empty() {
             self.hints.remove(key);
         }
-        self.written = self.engine.write(disk, &[change])?;
+        let mut changes = vec![change];
+        let record_key = hinted_record_key(key, replica);
+        if !is_kept && self.engine.get(disk, &record_key, None)?.is_some() {
+            changes.push(Change::Delete(record_key));
+        }
+        self.written = self.engine.write(disk, &changes)?;
+        Ok(())
+    }
+
+    /// The writes of a key that a strict hint holds for a replica; an empty record if there is no such hint.
+    pub(super) fn hinted_record(
+        &mut self,
+        disk: &mut dyn Disk,
+        key: &Bytes,
+        replica: NodeId,
+    ) -> Result<Record, Halt> {
+        let value = self
+            .engine
+            .get(disk, &hinted_record_key(key, replica), None)?;
+        Record::decode(value.unwrap_or_default()).map_err(Halt::Corrupt)
+    }
+
+    pub(super) fn set_hinted_record(
+        &mut self,
+        disk: &mut dyn Disk,
+        key: &Bytes,
+        replica: NodeId,
+        record: &Record,
+    ) -> Result<(), Halt> {
+        let value = record.encoding().clone();
+        self.written = self
+            .engine
+            .put(disk, hinted_record_key(key, replica), value)?;
         Ok(())
     }
 
@@ -331,6 +366,12 @@ impl Store {
         };
         Some(rows.iter().filter_map(content).collect())
     }
+}
+
+fn hinted_record_key(key: &[u8], replica: NodeId) -> Bytes {
+    [&[HINTED_RECORD][..], &replica.0.to_be_bytes(), key]
+        .concat()
+        .into()
 }
 
 fn backup_prefix(number: u32) -> Vec<u8> {

@@ -181,7 +181,7 @@ pub(crate) fn duration(span: Span) -> String {
 /// How many replicas must answer: a name or a number.
 pub(crate) fn level(level: RequestLevel) -> String {
     match level {
-        RequestLevel::Count(count) => count.to_string(),
+        RequestLevel::Count(count) if level != RequestLevel::LOCAL_ONE => count.to_string(),
         level => quoted(&level.to_string()),
     }
 }

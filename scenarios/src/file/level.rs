@@ -1,0 +1,49 @@
+//! Reads how many replicas must answer a request.
+
+use super::model::{Protocol, Replica, RequestLevel};
+use super::reader::{Table, Value};
+use crate::families::Ability;
+
+/// Which levels the steps and loads of a cluster may have.
+#[derive(Clone, Copy)]
+pub(super) struct LevelRules {
+    /// Why the protocol has no levels.
+    refusal: Option<&'static str>,
+    /// The most replicas that a key has.
+    copies: Option<u32>,
+}
+
+impl LevelRules {
+    pub(super) fn new(protocol: Option<&Protocol>, replicas: &[Replica]) -> Self {
+        let family = protocol.map(Protocol::family);
+        Self {
+            refusal: family.and_then(|it| it.refuses(Ability::Levels)),
+            copies: family.and_then(|it| it.copies_max(replicas)),
+        }
+    }
+
+    /// Reads the `level` of a step or a load.
+    pub(super) fn read(self, table: &Table<'_>) -> Option<RequestLevel> {
+        let value = table.optional("level")?;
+        if let Some(why) = self.refusal {
+            value.out_of_place(why);
+        }
+        let level = value.level()?;
+        check_level(&value, level, self.copies.unwrap_or(0));
+        Some(level)
+    }
+}
+
+/// Reports a level that needs more replicas than a key has. A cluster without copies has been reported already.
+pub(crate) fn check_level(value: &Value<'_>, level: RequestLevel, copies: u32) {
+    if let Some(needed) = level.fixed_count().filter(|it| copies > 0 && *it > copies) {
+        let message = format!("needs {needed} replicas, but a key has only {copies}");
+        value.wrong(&message, |problem| {
+            problem
+                .expected(format!(
+                    "a level of at most n = {copies}, such as `quorum` or `all`"
+                ))
+                .help("n is the number of `copies`, or the number of replicas if that is smaller")
+        });
+    }
+}
