@@ -412,6 +412,13 @@ impl FrameLog {
         (is_complete && is_whole(frame, at, Planted::default())).then(|| payload_of(frame))
     }
 
+    /// Bytes of the file, [at no cost](Disk::peek_at) and unchecked.
+    pub(in crate::storage) fn peek_bytes(&self, disk: &dyn Disk, extent: Range<u64>) -> Bytes {
+        let mut bytes = vec![0; (extent.end - extent.start) as usize];
+        disk.peek_at(self.file, extent.start, &mut bytes);
+        bytes.into()
+    }
+
     /// Reads the whole file and checks every frame, and with `on_frame` every payload.
     pub fn verify(
         &mut self,

@@ -41,8 +41,8 @@
 //! | ship what came after a position | what is shipped, twice | the slice |
 //! | space | every version ever written: there is no compaction | |
 //!
-//! Reads go back in chunks that double from 4 KiB to 64 KiB, and check every frame they pass. On a simulated disk, `get` pays for
-//! these reads in virtual time but does not copy or parse their bytes (`shortcut.rs`).
+//! Reads go back in chunks that double from 4 KiB to 64 KiB, and check every frame they pass. On a simulated disk, `get` and `scan` pay
+//! for these reads in virtual time but do not copy or parse their bytes (`shortcut.rs`).
 //!
 //! # Invariants
 //!
@@ -59,7 +59,7 @@ mod shortcut;
 #[cfg(test)]
 mod tests;
 
-use std::ops::ControlFlow;
+use std::ops::{ControlFlow, Range};
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, SyncTicket};
@@ -155,6 +155,12 @@ impl LogEngine {
         value.map_err(|(offset, what)| self.log.corrupt(offset, &what))
     }
 
+    /// Makes the reads of a backward walk whose outcome the shortcut has predicted.
+    fn pay_for_walk(&mut self, disk: &mut dyn Disk, walked: Range<u64>) -> Result<(), EngineError> {
+        let frame_around = |offset| self.shortcut.frame_around(offset);
+        self.log.skip_back(disk, walked, frame_around)
+    }
+
     /// One batch was appended.
     fn appended(&mut self, disk: &mut dyn Disk, user_bytes: u64) -> Result<Lsn, EngineError> {
         self.user_bytes += user_bytes;
@@ -192,11 +198,9 @@ impl Engine for LogEngine {
         at: Option<SnapshotId>,
     ) -> Result<Option<Bytes>, EngineError> {
         let end = self.end_at(at)?;
-        let value = match self.shortcut.predict(&self.log, disk, key, end) {
+        let value = match self.shortcut.predict_get(&self.log, disk, key, end) {
             Some(prediction) => {
-                let frame_around = |offset| self.shortcut.frame_around(offset);
-                self.log
-                    .skip_back(disk, prediction.stops_at..end, frame_around)?;
+                self.pay_for_walk(disk, prediction.stops_at..end)?;
                 prediction.value
             }
             None => self.search(disk, key, end)?,
@@ -216,6 +220,16 @@ impl Engine for LogEngine {
         out: &mut Vec<Row>,
     ) -> Result<Option<Bytes>, EngineError> {
         let end = self.end_at(at)?;
+        if end == self.log.end()
+            && let Some((mut rows, resume)) = self
+                .shortcut
+                .predict_scan(&self.log, disk, bounds, direction, limit)
+        {
+            self.pay_for_walk(disk, FILE_HEADER_BYTES..end)?;
+            self.answered_bytes += bytes_of(&rows);
+            out.append(&mut rows);
+            return Ok(resume);
+        }
         let mut newest = Newest::new(bounds, direction, limit);
         let bad =
             self.log

@@ -167,7 +167,7 @@ impl<'a> Newest<'a> {
 }
 
 /// Moves at most `limit` of `rows` to `out`; the key of the first that is left out.
-fn take_rows(
+pub(super) fn take_rows(
     mut rows: impl Iterator<Item = Row>,
     limit: usize,
     out: &mut Vec<Row>,

@@ -42,7 +42,7 @@ impl Store {
                 (380, _) => disk.disk.arm_crash(disk.spent().operations + 30),
                 _ => {}
             }
-            let result = match random.below(20) {
+            let result = match random.below(24) {
                 0 => format!("{:?}", engine.sync(disk)),
                 1 => format!("{:?}", engine.delete(disk, key(&mut random))),
                 2 => {
@@ -57,6 +57,22 @@ impl Store {
                     let most = if random.below(25) == 0 { 90_000 } else { 900 };
                     let value = vec![step as u8; random.below(most) as usize];
                     format!("{:?}", engine.put(disk, key(&mut random), value.into()))
+                }
+                20.. => {
+                    let [from, to] =
+                        [(); 2].map(|()| (random.below(4) > 0).then(|| key(&mut random)));
+                    let bounds = Bounds {
+                        from: from.as_deref(),
+                        to: to.as_deref(),
+                    };
+                    let direction = [ScanDirection::Forward, ScanDirection::Backward][step % 2];
+                    let limit = [0, 1, 7, usize::MAX][random.below(4) as usize];
+                    let (at, mut rows) = (snapshot.filter(|_| step % 5 == 0), Vec::new());
+                    let resume = engine.scan(disk, at, bounds, direction, limit, &mut rows);
+                    let rows = rows
+                        .iter()
+                        .map(|row| (&row.key, crc32fast::hash(&row.value)));
+                    format!("{resume:?} {:?}", rows.collect::<Vec<_>>())
                 }
                 choice => {
                     let at = snapshot.filter(|_| choice < 14);
@@ -113,14 +129,20 @@ fn a_simulated_scan_cannot_be_told_from_a_real_one_under_any_fault() {
 }
 
 #[test]
-fn gets_of_many_keys_pay_for_scans_that_the_host_does_not_perform() {
+fn reads_of_many_keys_pay_for_scans_that_the_host_does_not_perform() {
     let Store { engine, disk } = &mut Store::new(1, true);
     for number in 0..3_000 {
         let key = Bytes::from(format!("key-{number}"));
         assert_eq!(engine.get(disk, &key, None), Ok(None));
-        engine.put(disk, key, vec![7; 200].into()).expect("room");
+        engine
+            .put(disk, key.clone(), vec![7; 200].into())
+            .expect("room");
+        let (from, mut rows) = (Some(&key[..]), Vec::new());
+        let bounds = Bounds { from, to: None };
+        let scanned = engine.scan(disk, None, bounds, ScanDirection::Forward, 1, &mut rows);
+        assert!(scanned.is_ok() && rows[0].key == key);
     }
     let stats = engine.stats();
     assert!(stats.read_bytes > 1_000 * stats.stored_bytes, "{stats:?}");
-    assert!(disk.copied_bytes() < 3 * stats.stored_bytes);
+    assert!(disk.copied_bytes() < 10 * stats.stored_bytes);
 }
