@@ -83,6 +83,11 @@ impl<R: Clone> Journals<R> {
         self.by_key.get(key).map(|journal| &journal.record)
     }
 
+    /// The same, for a caller that takes the record in order to change it.
+    pub(super) fn get_mut(&mut self, key: &[u8]) -> Option<&mut R> {
+        self.by_key.get_mut(key).map(|journal| &mut journal.record)
+    }
+
     /// Returns the row for the entry that turns the key's current record into `record`. `entry` makes it from the current record.
     /// If the result is `None`, the caller must write a [snapshot](Self::snapshot) instead.
     pub(super) fn append(

@@ -309,8 +309,15 @@ impl Store {
         content.map_or(0, |it| xxh3_64_with_seed(&it, xxh3_64(key)))
     }
 
-    /// The record of a key, which has one from now on, and the hash of what clients read there.
+    /// The record of a key, which has one from now on, and the hash of what clients read there. The caller must
+    /// [`replace`](Self::replace) it.
     fn get_or_add(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<(Record, u64), Halt> {
+        if let Some(current) = self.journals.get_mut(key) {
+            // A record that nothing else refers to can change in place.
+            self.latest.retain(|it| it.key != *key);
+            let record = Arc::unwrap_or_clone(std::mem::take(&mut current.record));
+            return Ok((record, current.hash));
+        }
         if let Some(Hashed { record, hash }) = self.find(disk, key)? {
             return Ok((Record::clone(&record), hash));
         }
@@ -434,7 +441,8 @@ impl Store {
     /// The changes in the log from this place on.
     pub(super) fn changes_from(&self, place: u64) -> impl Iterator<Item = &Sent> {
         let skipped = place.saturating_sub(self.first) as usize;
-        self.log.iter().skip(skipped)
+        // Skipping with an iterator would visit every change before them.
+        (skipped..self.log.len()).map(|index| &self.log[index])
     }
 
     /// The latest changes, newest first.
