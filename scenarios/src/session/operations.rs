@@ -9,7 +9,7 @@ use imbl::OrdMap;
 use seedbed_protocols::kv::{self, CausalContext};
 use seedbed_sim::{EventId, Instant, NodeId, Outcome, PathKey, RequestId, Span};
 
-use super::contents::value;
+use super::contents::ReadValues;
 use super::driver::{Driver, Intent, Planned};
 use super::plan::Plan;
 use crate::history::{
@@ -57,6 +57,7 @@ pub(super) struct Operations {
     open: Vec<Open>,
     /// The latest causal context of each client and key.
     contexts: OrdMap<(usize, Arc<str>), CausalContext>,
+    read_values: ReadValues,
 }
 
 /// Which operation begins now that `planned` is due, and by which client; `None` where none does, or where what is due
@@ -192,7 +193,10 @@ impl Operations {
                     self.contexts.insert(key, reply.context);
                 }
                 let gives = match &asked.function {
-                    Function::Read | Function::Execute(_) => reply.value.as_ref().map(value),
+                    Function::Read | Function::Execute(_) => reply
+                        .value
+                        .as_ref()
+                        .map(|bytes| self.read_values.decode(&asked.key, bytes)),
                     // The number is the place of the write.
                     Function::Create(_) => {
                         driver.created(client, reply.position);

@@ -104,6 +104,8 @@ fn typed_words<'a>(
     let mut finals: BTreeMap<&str, FinalText<'_>> = BTreeMap::new();
     // The session that typed each word, and whether the word has been counted.
     let mut authors: BTreeMap<&str, (u32, bool)> = BTreeMap::new();
+    // The last text that each session had acknowledged for each key. All of its words have been dealt with.
+    let mut acknowledged: BTreeMap<(u32, &str), &str> = BTreeMap::new();
     let mut words = Vec::new();
     for (operation, text) in history.operations().filter_map(|it| typed(it, loads)) {
         let (key, session) = (&*operation.key, operation.session.0);
@@ -111,8 +113,13 @@ fn typed_words<'a>(
             Entry::Occupied(entry) => entry.into_mut(),
             Entry::Vacant(entry) => entry.insert(FinalText::of(state, key)?),
         };
+        let earlier = acknowledged.entry((session, key)).or_default();
+        let changed = changed_part(earlier, text);
+        if operation.is_ok() {
+            *earlier = text;
+        }
         let mut own_previous = None;
-        for word in text.split_whitespace() {
+        for word in changed.split_whitespace() {
             let (author, is_counted) = authors.entry(word).or_insert((session, false));
             let is_own = *author == session;
             if is_own && operation.is_ok() && !*is_counted {
@@ -128,6 +135,23 @@ fn typed_words<'a>(
         }
     }
     Some(words)
+}
+
+/// The part of `text` that has all of its words that `earlier` lacks, and the word before the first of them.
+fn changed_part<'a>(earlier: &str, text: &'a str) -> &'a str {
+    let is_same = |(one, other): &(u8, u8)| one == other;
+    let prefix = earlier.bytes().zip(text.bytes()).take_while(is_same);
+    let suffix = earlier.bytes().rev().zip(text.bytes().rev());
+    let (prefix, suffix) = (prefix.count(), suffix.take_while(is_same).count());
+    let word_start = |end: usize| {
+        let space = text.as_bytes()[..end].iter().rposition(|it| *it == b' ');
+        space.map_or(0, |at| at + 1)
+    };
+    let start = word_start(text[..word_start(prefix)].trim_end().len());
+    let rest = &text.as_bytes()[text.len() - suffix..];
+    let space = rest.iter().position(|it| *it == b' ');
+    let end = text.len() - space.map_or(0, |at| suffix - at);
+    &text[start..end.max(start)]
 }
 
 /// The text that an operation of these loads writes.
@@ -146,6 +170,18 @@ mod tests {
     use super::*;
     use crate::checkers::ReplicaContents;
     use crate::history::sketch::{Sketch, write};
+
+    #[test]
+    fn only_the_words_around_a_change_are_examined() {
+        let many: String = (0..1_000).map(|number| format!("w-{number} ")).collect();
+        let typed = many.replace("w-500 ", "w-500 new ");
+        assert_eq!(changed_part(&many, &typed), "w-500 new");
+        assert_eq!(changed_part(&many, &many), "");
+        assert_eq!(changed_part("", "a b "), "a b ");
+        assert_eq!(changed_part("a b c", "a b cd"), "b cd");
+        assert_eq!(changed_part("b c", "ab c"), "ab");
+        assert_eq!(changed_part("x  é y", "x  è y"), "x  è");
+    }
 
     #[test]
     fn words_are_kept_if_they_are_there_once_and_together_if_nothing_comes_between() {
