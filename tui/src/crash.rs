@@ -221,7 +221,12 @@ mod tests {
 
     #[test]
     fn the_message_holds_a_command_to_paste() {
-        assert!(told(None).contains("    seedbed run 'my file'\\''s.toml' --seed 7\n"));
+        let file = if cfg!(windows) {
+            "\"my file's.toml\""
+        } else {
+            "'my file'\\''s.toml'"
+        };
+        assert!(told(None).contains(&format!("    seedbed run {file} --seed 7\n")));
         let mut driven = Driven::at("ddia/5-3", 30, LARGE);
         driven.type_keys(":routing=leader⏎⏎");
         let told = told(Some(driven.lab()));

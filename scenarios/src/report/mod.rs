@@ -29,6 +29,7 @@ mod narrated;
 mod page;
 pub(crate) mod roles;
 mod sections;
+mod shell;
 mod short;
 mod storage;
 mod story;
@@ -43,6 +44,7 @@ pub(crate) use generated::GeneratedValues;
 pub use latency::Latency;
 pub use leaders::{CommitReport, FailoverReport, ParkedReport, VacancyReport, WaitReport};
 pub use narrated::NarratedReport;
+pub use shell::{replay_command, shell_word};
 pub use storage::{Number, StorageReport};
 pub use story::StoryLine;
 
@@ -440,21 +442,6 @@ impl FaultReport {
             from_ms: fact.from.as_millis_f64(),
             to_ms: fact.to.map(Instant::as_millis_f64),
         }
-    }
-}
-
-/// The command that shows a seed of a scenario, ready to paste into a shell.
-pub fn replay_command(scenario: &str, seed: u64) -> String {
-    format!("seedbed explore {} --seed {seed}", shell_word(scenario))
-}
-
-/// The text as one word of a shell command, quoted if necessary.
-pub fn shell_word(text: &str) -> String {
-    let is_plain = |c: char| c.is_alphanumeric() || "/._-+=:@%,".contains(c);
-    if !text.is_empty() && text.chars().all(is_plain) {
-        text.to_owned()
-    } else {
-        format!("'{}'", text.replace('\'', "'\\''"))
     }
 }
 

@@ -403,7 +403,11 @@ fn a_command_to_paste_is_quoted_where_a_shell_would_take_it_apart() {
     );
     assert_eq!(
         replay_command("my file's.toml", 7),
-        "seedbed explore 'my file'\\''s.toml' --seed 7"
+        if cfg!(windows) {
+            "seedbed explore \"my file's.toml\" --seed 7"
+        } else {
+            "seedbed explore 'my file'\\''s.toml' --seed 7"
+        }
     );
     assert_eq!(replay_command("$(x)", 7), "seedbed explore '$(x)' --seed 7");
 }

@@ -1,0 +1,74 @@
+//! Commands that can be pasted into the shell of the platform that printed them.
+
+/// The command that shows a seed of a scenario, ready to paste into a shell.
+pub fn replay_command(scenario: &str, seed: u64) -> String {
+    format!("seedbed explore {} --seed {seed}", shell_word(scenario))
+}
+
+/// The text as one word of a command, quoted if necessary: for PowerShell on Windows, and for a POSIX shell elsewhere.
+pub fn shell_word(text: &str) -> String {
+    if cfg!(windows) {
+        windows_word(text)
+    } else {
+        posix_word(text)
+    }
+}
+
+fn is_plain(text: &str, punctuation: &str) -> bool {
+    !text.is_empty()
+        && text
+            .chars()
+            .all(|c| c.is_alphanumeric() || punctuation.contains(c))
+}
+
+fn posix_word(text: &str) -> String {
+    if is_plain(text, "/._-+=:@%,") {
+        text.to_owned()
+    } else {
+        format!("'{}'", text.replace('\'', "'\\''"))
+    }
+}
+
+/// Prefers double quotes, which `cmd.exe` understands too. Text that either shell would expand in them gets PowerShell's single quotes.
+fn windows_word(text: &str) -> String {
+    if is_plain(text, "/._-+=:") {
+        return text.to_owned();
+    }
+    // PowerShell treats typographic quotes like plain ones.
+    if !text.contains(['"', '“', '”', '„', '$', '`', '%', '!']) && !text.ends_with('\\') {
+        return format!("\"{text}\"");
+    }
+    let mut word = String::from('\'');
+    for c in text.chars() {
+        if matches!(c, '\'' | '‘' | '’' | '‚' | '‛') {
+            word.push(c);
+        }
+        word.push(c);
+    }
+    word + "'"
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_shell_gets_its_own_quotes() {
+        for (text, posix, windows) in [
+            ("ddia/5-3", "ddia/5-3", "ddia/5-3"),
+            ("", "''", r#""""#),
+            ("@a,b", "@a,b", r#""@a,b""#),
+            (
+                r"C:\my file's.toml",
+                r"'C:\my file'\''s.toml'",
+                r#""C:\my file's.toml""#,
+            ),
+            (r"a b\", r"'a b\'", r"'a b\'"),
+            ("$(it's)", r"'$(it'\''s)'", "'$(it''s)'"),
+            ("%PATH%’;x", "'%PATH%’;x'", "'%PATH%’’;x'"),
+            (r#"title="a""#, r#"'title="a"'"#, r#"'title="a"'"#),
+        ] {
+            assert_eq!([posix_word(text), windows_word(text)], [posix, windows]);
+        }
+    }
+}
