@@ -4,7 +4,7 @@ use seedbed_sim::{EventId, Instant, Span};
 
 use super::{Item, MenuKind, matching, typed_span};
 use crate::layout;
-use crate::model::{Command, Goal, Lab, Model, SPEEDS};
+use crate::model::{self, Command, Goal, Lab, Model};
 use crate::panels::{self, Panel, PanelId};
 use crate::text;
 
@@ -67,7 +67,7 @@ pub(super) fn speeds(typed: &str) -> Vec<Item> {
     match typed_span(typed) {
         Some(Span::ZERO) => Vec::new(),
         Some(span) => vec![item(span)],
-        None => matching(SPEEDS.map(item).to_vec(), typed),
+        None => matching(model::speeds().map(item).collect(), typed),
     }
 }
 

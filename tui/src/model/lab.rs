@@ -133,7 +133,7 @@ pub enum LagUnit {
     Bytes,
 }
 
-/// The speeds that `+` and `-` step through, in virtual time per real second.
+/// The speeds up to a minute of virtual time per real second.
 pub const SPEEDS: [Span; 16] = [
     Span::from_micros(100),
     Span::from_micros(200),
@@ -153,6 +153,13 @@ pub const SPEEDS: [Span; 16] = [
     Span::from_secs(60),
 ];
 
+/// All speeds that `+` and `-` step through: [`SPEEDS`], then those for runs of hours and days.
+pub(crate) fn speeds() -> impl DoubleEndedIterator<Item = Span> {
+    SPEEDS
+        .into_iter()
+        .chain([600, 3_600, 6 * 3_600, 24 * 3_600].map(Span::from_secs))
+}
+
 /// A run is played in about this many real seconds, unless the user chooses another speed.
 const COMFORTABLE_SECS: u64 = 25;
 
@@ -171,10 +178,7 @@ impl Lab {
             sweep: None,
             settings: None,
             playing: false,
-            speed: SPEEDS
-                .into_iter()
-                .rfind(|it| *it <= comfortable)
-                .unwrap_or(SPEEDS[0]),
+            speed: speeds().rfind(|it| *it <= comfortable).unwrap_or(SPEEDS[0]),
             bookmarks: Vec::new(),
             focus: PanelId::Diagram,
             guest: None,

@@ -12,6 +12,7 @@ mod snapshot;
 pub use branches::{Branch, Branches, Fork, Origin};
 pub use catalog::{Catalog, Entry};
 pub use command::{Command, Goal, Moment};
+pub(crate) use lab::speeds;
 pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome, SPEEDS};
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 

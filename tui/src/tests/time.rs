@@ -189,7 +189,8 @@ fn a_long_run_shows_and_accepts_hours_and_days() {
     driven
         .type_keys("@1 d 2 h 30 min⏎")
         .shows("1 d 2 h 30 min of 1 d 6 h")
-        .shows("0 to 1 d 6 h");
+        .shows("0 to 1 d 6 h")
+        .shows("speed 1 h/s");
     assert_eq!(driven.now(), Instant::ZERO + Span::from_secs(95_400));
     let operations = driven.type_keys("3z").focused();
     assert!(operations.contains(" 2 h "), "{operations}");

@@ -8,7 +8,7 @@ use super::overlays::open_menu;
 use super::{Effect, NOTHING, Reaction, lab};
 use crate::actions::{Action, TimeAction};
 use crate::menus::MenuKind;
-use crate::model::{Bookmark, Goal, Lab, Model, SPEEDS};
+use crate::model::{Bookmark, Goal, Lab, Model, speeds};
 use crate::theme::Tint;
 
 /// Time that the program lost beyond this is not made up for.
@@ -33,8 +33,8 @@ pub(super) fn act(model: &mut Model, action: TimeAction) -> Reaction {
             lab.event = None;
             return NOTHING;
         }
-        T::Faster => return set_speed(lab, SPEEDS.into_iter().find(|it| *it > lab.speed)),
-        T::Slower => return set_speed(lab, SPEEDS.into_iter().rfind(|it| *it < lab.speed)),
+        T::Faster => return set_speed(lab, speeds().find(|it| *it > lab.speed)),
+        T::Slower => return set_speed(lab, speeds().rfind(|it| *it < lab.speed)),
         T::Speed => return open_menu(model, MenuKind::Speed),
         T::GoTo => return open_menu(model, MenuKind::GoTo),
         T::NextSeed => return reseed(lab, seed.saturating_add(1)),
