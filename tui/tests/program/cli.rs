@@ -77,7 +77,7 @@ fn the_short_report_keeps_the_lines_that_scripts_look_for() {
         assert!(short.contains(line.expect(start)), "{start}\n{short}");
     }
     let stories = |text: &str| text.matches("writes 55555").count();
-    assert_eq!((stories(&short), stories(&detailed)), (1, 2));
+    assert_eq!((stories(&short), stories(&detailed)), (1, 3));
     assert!(short.contains("seedbed explore ddia/5-3 --seed 1\n"));
     assert!(detailed.contains("Storage") && !short.contains("Storage"));
     for width in ["--width=39", "--width=-1", "--width=wide"] {
