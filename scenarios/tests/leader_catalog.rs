@@ -1,6 +1,7 @@
 //! The multi-leader scenarios of the catalog come out as their files say, whatever the seed.
 
 use crate::catalog::meets_its_expectations;
+use crate::runs::{changed, holds, run};
 
 #[test]
 fn two_data_centres_comes_out_as_expected() {
@@ -95,6 +96,26 @@ fn a_star_without_its_centre_comes_out_as_expected() {
 #[test]
 fn a_calendar_on_three_devices_comes_out_as_expected() {
     meets_its_expectations("leaders/calendar");
+}
+
+#[test]
+fn a_set_that_merges_by_its_rule_is_durable() {
+    let with = |settings| changed("leaders/calendar", "report_every = \"10m\"", settings);
+    // The laptop removes the appointment first, and the phone adds it again without knowing.
+    let remove_wins = with("report_every = \"10m\"\nsets = \"remove-wins\"")
+        .replace("at = \"180m\"", "at = \"90m\"");
+    let mut leaderless = with("write = 1\nread = 1\nanti_entropy_every = \"10m\"")
+        .replace("\"multi-leader\"", "\"leaderless\"")
+        .replace("sets=remove-wins", "write=2");
+    for device in ["phone", "laptop", "tablet"] {
+        let client = format!("client = \"on-{device}\"");
+        leaderless = leaderless.replace(&client, &format!("{client}\nreplica = \"{device}\""));
+    }
+    for (text, comes_back) in [(remove_wins, false), (leaderless, true)] {
+        let report = run(&text, 1);
+        assert_eq!(holds(&report, "durability"), Some(true), "{text}");
+        assert_eq!(holds(&report, "no-resurrected-delete"), Some(!comes_back));
+    }
 }
 
 #[test]

@@ -7,7 +7,7 @@ mod unused;
 use seedbed_protocols::inspect::Role;
 use seedbed_protocols::replication::leaderless::rings::members as members_of;
 use seedbed_protocols::replication::leaderless::{
-    Change, Config, Coordination, Extensions, Message, Note, Planted, ReadRepair, Restore, SETTINGS, Speculation,
+    Conflicts, Change, Config, Coordination, Extensions, Message, Note, Planted, ReadRepair, Restore, SETTINGS, Speculation,
 };
 use seedbed_sim::{NodeId, Span};
 
@@ -23,6 +23,7 @@ use crate::file::near::quoted;
 use crate::file::reader::{Table, Value};
 use crate::file::script::read_moment;
 use crate::file::write::{inline, text};
+use crate::history::SetMerge;
 use crate::session::host::Hosted;
 use crate::session::sections::recorder::Recorder;
 
@@ -154,6 +155,11 @@ impl Family for Settings {
 
     fn copies_max(&self, replicas: &[Replica]) -> Option<u32> {
         Some(copies_max(self, &Extensions::default(), replicas))
+    }
+
+    fn set_merge(&self) -> Option<SetMerge> {
+        // The other rules treat an insertion and a removal like any two writes.
+        (self.conflicts == Conflicts::Siblings).then_some(SetMerge::AddWins)
     }
 
     fn repair_round(&self, scenario: &Scenario) -> Option<Span> {

@@ -39,6 +39,7 @@ use crate::file::cluster::Members;
 use crate::file::model::{Replica, Scenario};
 use crate::file::reader;
 use crate::file::write::text;
+use crate::history::SetMerge;
 use crate::session::host::Hosted;
 
 pub use chain::Settings as Chain;
@@ -244,6 +245,11 @@ pub(crate) trait Family {
     /// Whether replicas choose another leader by themselves.
     fn elects(&self) -> bool {
         false
+    }
+
+    /// How replicas merge a concurrent insertion and removal in a set; `None` if updates take effect in real-time order.
+    fn set_merge(&self) -> Option<SetMerge> {
+        None
     }
 
     /// Why replicas can hold values that nobody wrote; `None`: they can't.

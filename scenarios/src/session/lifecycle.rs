@@ -94,7 +94,7 @@ impl Lifecycle {
         Self {
             driver: Driver::new(scenario, seed),
             phase: Phase::Running,
-            history: History::new(),
+            history: History::new().with_set_merge(scenario.cluster.protocol.family().set_merge()),
             ladder: Ladder::asked(&asked),
             faults: FaultEntry::all(scenario),
             open: Operations::default(),

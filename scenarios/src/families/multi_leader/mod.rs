@@ -4,6 +4,7 @@
 
 mod unused;
 
+use seedbed_protocols::crdt::DataType;
 use seedbed_protocols::inspect::Role;
 use seedbed_protocols::replication::multi_leader::handler::Handler;
 use seedbed_protocols::replication::multi_leader::topology::{Rewiring, Shape, Topology};
@@ -19,6 +20,7 @@ use crate::file::cluster::Members;
 use crate::file::model::Scenario;
 use crate::file::reader::{Table, Value};
 use crate::file::write::{inline, text};
+use crate::history::SetMerge;
 use crate::session::host::Hosted;
 use crate::view::ClusterShape;
 
@@ -123,6 +125,14 @@ impl Family for Settings {
 
     fn role_when_down(&self) -> Option<Role> {
         Some(Role::Replica)
+    }
+
+    fn set_merge(&self) -> Option<SetMerge> {
+        match self.sets {
+            DataType::AddWinsSet | DataType::TombstoneSet => Some(SetMerge::AddWins),
+            DataType::RemoveWinsSet | DataType::TwoPhaseSet => Some(SetMerge::RemoveWins),
+            _ => None,
+        }
     }
 
     fn makes_values(&self) -> Option<&'static str> {
