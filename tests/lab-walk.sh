@@ -158,7 +158,8 @@ press G "digest $digest"
 
 echo "Preferences are remembered, NO_COLOR overrides them, and a mistake in them is located"
 check has_colour 231
-check grep -q 'height = { operations' "$preferences"
+# The row that } resized depends on the layout, and so on the terminal's size.
+check grep -Eq 'height = [{] [a-z_-]+ = [0-9]+' "$preferences"
 press q 'exit status 0'
 start 'NO_COLOR=1 "$SEEDBED" explore ddia/5-3 --set routing=leader --at 30ms' '30.000 ms of' '✓ no anomalies' "$last_hint"
 check has_no_colour
