@@ -22,7 +22,9 @@ use super::triggers::TRIGGER_TIME;
 use crate::inspect::{self, Inspect, Positions, Section, StartStatus, Status, StorageStatus};
 use crate::replication::log::{Call, LogIndex};
 use crate::replication::node_role::NodeRole;
-use crate::storage::{Bounds, Change, EngineError, EngineKind, Lsn, Milestones, ScanDirection};
+use crate::storage::{
+    self, Bounds, Change, EngineError, EngineKind, Lsn, Milestones, ScanDirection,
+};
 
 const LOG: u8 = b'l';
 const POSITION_KEY: &[u8] = b"mp";
@@ -413,7 +415,16 @@ impl Core {
         let mut parts = Vec::new();
         let forward = ScanDirection::Forward;
         let engine = &mut self.store.engine;
-        engine.scan(disk, None, bounds, forward, usize::MAX, &mut parts)?;
+        if self.config.storage.engine == EngineKind::Hash {
+            // A hash index has no order, so a scan would visit every key. These gets make the same reads.
+            let mut key = from;
+            while let Some(value) = engine.get(disk, &key, None)? {
+                parts.push(storage::Row { key, value });
+                key = log_key(position, parts.len());
+            }
+        } else {
+            engine.scan(disk, None, bounds, forward, usize::MAX, &mut parts)?;
+        }
         match &parts[..] {
             [] => Err(Halt::Corrupt(format!("transaction {position} is gone"))),
             [one] => Ok(one.value.clone()),
