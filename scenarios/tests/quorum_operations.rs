@@ -308,6 +308,26 @@ fn a_dead_site_can_be_given_no_copies() {
 }
 
 #[test]
+fn a_run_does_not_end_before_a_change_that_waits_for_an_earlier_one() {
+    let cluster = "replicas = 4; copies = 2; \
+                   membership = [{ at = '1990ms', join = 'replica-4' }]; replication = [{ at = '1991ms', copies = 4 }]";
+    let text = scenario(
+        "2s",
+        cluster,
+        &["at = '1s', do = 'put', key = 'k', value = 'v'"],
+        "",
+    );
+    assert_eq!(final_verdicts(&text), [Some(true); 3]);
+    // A leader that has lost its disk must learn that its change is over.
+    let replaced = [
+        "membership=[{ at = '100ms', join = 'replica-4' }]",
+        "replication=[{ at = '200ms', copies = 4 }]",
+        "fault=[{ kind = 'replace', node = 'replica-1', at = '1500ms', until = '1600ms' }]",
+    ];
+    assert_eq!(final_verdicts(&with(&text, &replaced)), [Some(true); 3]);
+}
+
+#[test]
 fn local_one_does_not_count_replicas_of_another_site() {
     let text = scenario(
         "5s",

@@ -102,11 +102,21 @@ impl Replica {
             .contains(&self.id)
     }
 
+    /// Whether it leads a change that has not begun yet. A run must not end before that change, which gives keys to other replicas.
+    pub(super) fn has_change_to_begin(&self) -> bool {
+        let mut starts = (0..self.rings.transitions.len() as u32).map(RingEpoch::before);
+        starts
+            .any(|it| self.coordinator.epoch <= it && self.rings.leader(it.next()) == Some(self.id))
+    }
+
     /// A change is due.
     pub(super) fn begin_change(&mut self, number: u32, cx: &mut Cx<'_>) -> Handled {
         let before = RingEpoch::before(number);
         if self.coordinator.epoch < before {
-            // The change before it goes on.
+            // The change before it goes on. Or it is over, and its leader answers this old epoch with the current one.
+            if let Some(leader) = self.rings.leader(before).filter(|it| *it != self.id) {
+                cx.send(leader, Message::Adopt(self.coordinator.epoch));
+            }
             cx.set_timer(RETRY, Timer::Change(number));
         } else if self.coordinator.epoch == before {
             match self.rings.transitions[number as usize] {

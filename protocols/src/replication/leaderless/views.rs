@@ -51,7 +51,7 @@ impl Inspect for Replica {
         if self.store.is_busy() {
             return Rest::Busy("waits for its disk");
         }
-        if self.transfer.is_some() || self.leads.is_some() {
+        if self.transfer.is_some() || self.leads.is_some() || self.has_change_to_begin() {
             return Rest::Busy("changes the ring");
         }
         if !self.forwards.open.is_empty() {

@@ -27,7 +27,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     };
     if let Some(reason) = &state.unsettled {
         let summary = format!("the cluster did not settle: {reason}");
-        let last = "All faults should have ended, and the time to settle has run out: liveness is violated.";
+        let last = "The time to settle has run out: liveness is violated.";
         return Ok(Ruling::from_witnesses(vec![witness(summary, last)], 0));
     }
     let Some(probes) = &state.probes else {
@@ -40,7 +40,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
             "{} asked for {} and got {failure}",
             probe.client, probe.asked
         );
-        let last = "All faults have ended and replication has settled: liveness is violated.";
+        let last = "Replication has settled: liveness is violated.";
         Some(witness(summary, last))
     });
     Ok(Ruling::from_witnesses(unanswered.collect(), 0))
