@@ -104,6 +104,7 @@ pub static CATALOG: &[Entry] = catalog![
     "leaders/moving-home",
     "leaders/booked-twice",
     "leaders/unique-name",
+    "leaders/evicted-leader",
     "leaders/same-number",
     "leaders/clock-skew",
     "leaders/chat",

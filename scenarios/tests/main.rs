@@ -5,6 +5,7 @@ mod catalog;
 mod costs;
 mod course;
 mod engines;
+mod eviction;
 mod export;
 mod faults;
 mod leader_catalog;

@@ -84,6 +84,7 @@ const UNUSED: &[(&str, &[&str], &str, &str)] = &[
     ("multi-leader", &[], "texts", "texts=transform"),
     ("multi-leader", &["conflicts=edits"], "causal_order", "causal_order=false"),
     ("multi-leader", &[], "request_timeout", "request_timeout=1ms"),
+    ("multi-leader", &[], "evict_after", "evict_after=1ms"),
     ("multi-leader", &[], "reads_at", "reads_at=site"),
     ("multi-leader", &["node=[{name='a'},{name='b'}]"], "topology", "topology=ring"),
     ("multi-leader", ONE_SITE, "detection", "detection=synchronous"),

@@ -166,7 +166,7 @@ pub(super) fn of_multi_leader(note: &multi_leader::Note, name: Name<'_>) -> Opti
             text(key)
         ),
         Note::TookCopy { from, .. } => format!("merges a full copy of {}'s data", name(*from)),
-        Note::Refused { key, why } => format!("refuses to write {}: {why}", text(key)),
+        Note::Refused { .. } => in_present_tense(&note.sentence(name)),
         _ => return None,
     })
 }

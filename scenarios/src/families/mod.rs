@@ -23,6 +23,7 @@
 
 pub(crate) mod bugs;
 pub(crate) mod declared;
+mod extended;
 mod external;
 mod milestones;
 mod recorders;

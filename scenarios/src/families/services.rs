@@ -90,7 +90,9 @@ pub(crate) fn read_services(
             Some(protocol) if protocol.name() == "leaderless" => {
                 Some(("there is no leader", "leaderless"))
             }
-            Some(Protocol::MultiLeader(_)) => Some(("leaders never change", "multi-leader")),
+            Some(protocol) if protocol.name() == "multi-leader" => {
+                Some(("leaders never change", "multi-leader"))
+            }
             Some(Protocol::External(external)) => {
                 Some(("only built-in protocols use services", external.name))
             }

@@ -201,3 +201,15 @@ fn values_are_shown_without_padding_but_never_look_equal() {
         }
     }
 }
+
+#[test]
+fn a_setting_without_effect_gets_a_warning_and_the_scenario_runs() {
+    let bench = Bench::new();
+    let warning = "`rewound` has no effect, because the leader never changes";
+    says(&bench.prints("run ddia/5-3 --set rewound=park"), &[warning]);
+    bench.put("my.toml", &bench.prints("show ddia/5-3 --set rewound=park"));
+    says(&bench.prints("run my.toml"), &[warning]);
+    let report: serde_json::Value =
+        serde_json::from_str(&bench.prints("run my.toml --format json")).unwrap();
+    says(report["warnings"][0].as_str().unwrap(), &[warning]);
+}

@@ -310,6 +310,21 @@ impl Settings {
     }
 }
 
+/// Further settings of a cluster, besides its [`Settings`].
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+#[non_exhaustive]
+pub struct Extensions {
+    /// See [`Nodes::evicting_after`]. Default: leaders never evict.
+    pub evict_after: Option<Span>,
+}
+
+impl Extensions {
+    /// Whether the leaders of a cluster with these settings evict.
+    pub fn evicts(&self, settings: &Settings) -> bool {
+        self.evict_after.is_some() && settings.detection == Detection::Synchronous
+    }
+}
+
 /// Makes the configurations of a cluster's nodes, which share its settings.
 #[derive(Clone, Debug)]
 pub struct Nodes {

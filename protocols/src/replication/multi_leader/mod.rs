@@ -95,8 +95,8 @@ mod views;
 pub use change::{Change, Stamp, Update};
 pub use client::Client;
 pub use config::{
-    AutoIncrement, ClientConfig, Clock, Config, Conflicts, Detection, HandlerRuns, Home, Nodes,
-    Planted, ReadsAt, ReplicaConfig, Settings, WritesAt,
+    AutoIncrement, ClientConfig, Clock, Config, Conflicts, Detection, Extensions, HandlerRuns,
+    Home, Nodes, Planted, ReadsAt, ReplicaConfig, Settings, WritesAt,
 };
 pub use data::Data;
 pub use message::{Asked, Message, Sent, Timer};
@@ -104,5 +104,5 @@ pub use node::Node;
 pub use note::Note;
 pub use record::{Conflict, Record, Version};
 pub use replica::Replica;
-pub use settings::SETTINGS;
+pub use settings::{EXTENSIONS, SETTINGS};
 pub use texts::Texts;

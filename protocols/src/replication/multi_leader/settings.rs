@@ -1,7 +1,8 @@
 //! The settings of a multi-leader cluster, declared once. See [`settings`](crate::settings).
 
 use super::config::{
-    AutoIncrement, Clock, Conflicts, Detection, HandlerRuns, ReadsAt, Settings, WritesAt,
+    AutoIncrement, Clock, Conflicts, Detection, Extensions, HandlerRuns, ReadsAt, Settings,
+    WritesAt,
 };
 use super::data::{COUNTERS, SETS};
 use super::texts::Texts;
@@ -138,3 +139,10 @@ pub const SETTINGS: &[Setting<Settings>] = &[
         retry_after
     ),
 ];
+
+/// The settings in [`Extensions`], which a file lists after the others.
+pub const EXTENSIONS: &[Setting<Extensions>] = &[optional_duration!(
+    "evict_after",
+    "how long a leader may be silent before a majority of the leaders continues without it, with synchronous detection. If unset, writes fail while any leader is unreachable",
+    evict_after
+)];

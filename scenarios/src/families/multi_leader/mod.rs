@@ -2,6 +2,7 @@
 //!
 //! Every replica without a site leads. Of replicas in one site the first one leads, and the others follow it.
 
+mod extended;
 mod unused;
 
 use seedbed_protocols::crdt::DataType;
@@ -9,10 +10,12 @@ use seedbed_protocols::inspect::Role;
 use seedbed_protocols::replication::multi_leader::handler::Handler;
 use seedbed_protocols::replication::multi_leader::topology::{Rewiring, Shape, Topology};
 use seedbed_protocols::replication::multi_leader::{
-    Config, Conflicts, Home, Message, Note, Planted, SETTINGS, WritesAt,
+    Config, Conflicts, EXTENSIONS, Extensions, Home, Message, Note, Planted, SETTINGS, WritesAt,
 };
 use seedbed_sim::{NodeId, Span};
 
+use self::extended::Extended;
+use super::extended::Extension;
 use super::unused::UnusedSettings;
 use super::wiring::{MESH_MAX, Wiring};
 use super::{Ability, Family, Protocol, declared};
@@ -183,6 +186,15 @@ impl Family for Settings {
         }
     }
 
+    fn read_extended(&self, table: &Table<'_>, _: &Members<'_, '_>) -> Option<Protocol> {
+        let mut extensions = Extensions::default();
+        declared::read(table, EXTENSIONS, &mut extensions);
+        (extensions != Extensions::default()).then(|| {
+            let settings = self.clone();
+            Extended { settings, extensions }.into_protocol()
+        })
+    }
+
     fn write(&self, table: &mut text::Table, scenario: &Scenario, _: NodeId) {
         let name = |node: NodeId| text::quoted(scenario.name(node));
         let pair = |(a, b): (NodeId, NodeId)| format!("[{}, {}]", name(a), name(b));
@@ -230,21 +242,7 @@ impl Family for Settings {
     }
 
     fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
-        let Protocol::MultiLeader(new) = new else {
-            return None;
-        };
-        if self.follows != new.follows {
-            Some("which replicas lead, because each leader numbers its own writes")
-        } else if self.conflicts != new.conflicts
-            || self.clock != new.clock
-            || self.texts != new.texts
-            || self.counters != new.counters
-            || self.sets != new.sets
-        {
-            Some("how it resolves conflicts, because stored versions follow the old rule")
-        } else {
-            None
-        }
+        Extensions::default().fixed_setting(self, new)
     }
 
     fn leave_out_sizes(&mut self) {
@@ -372,9 +370,8 @@ impl Hosted for Node {
     type Planted = Planted;
 
     fn configs(scenario: &Scenario, planted: Planted) -> Vec<Config> {
-        let Protocol::MultiLeader(settings) = &scenario.cluster.protocol else {
-            unreachable!("this scenario has another protocol");
-        };
+        let parts = Extended::parts(&scenario.cluster.protocol);
+        let (settings, extensions) = parts.expect("a multi-leader scenario");
         let settings = Settings {
             planted,
             ..configured(settings, scenario)
@@ -385,7 +382,10 @@ impl Hosted for Node {
             let found = known.iter().find(|it| it.0 == site && !site.is_empty());
             found.map_or(NO_SITE, |it| it.1)
         };
-        let nodes = settings.nodes();
+        let mut nodes = settings.nodes();
+        if let Some(timeout) = extensions.evict_after {
+            nodes = nodes.evicting_after(timeout);
+        }
         let replicas = scenario.replicas.iter();
         let replicas = replicas.map(|it| nodes.replica(it.storage.clone()));
         let clients = scenario.clients.iter().zip(0..);

@@ -62,7 +62,9 @@ fn add_by_other_settings(settings: &Settings, unused: &mut UnusedSettings) {
         unused.add("texts", "`conflicts` is not \"edits\"");
     }
     if settings.detection == Detection::Asynchronous {
-        unused.add("request_timeout", "`detection` is not \"synchronous\"");
+        for name in ["request_timeout", "evict_after"] {
+            unused.add(name, "`detection` is not \"synchronous\"");
+        }
     }
 }
 

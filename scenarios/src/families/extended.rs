@@ -1,0 +1,191 @@
+//! A built-in protocol with settings that its own type cannot hold.
+//!
+//! [`Protocol`] and the protocols' settings are public types that callers match and construct, so none of them can grow. A cluster whose
+//! file uses further settings is therefore held in the opaque variant [`Protocol::External`]. It runs the same nodes as any other
+//! cluster of its protocol, on every host.
+
+use std::any::Any;
+use std::borrow::Cow;
+use std::fmt::Debug;
+use std::panic::{RefUnwindSafe, UnwindSafe};
+
+use seedbed_protocols::inspect::Role;
+use seedbed_protocols::settings::Setting;
+use seedbed_sim::{NodeId, Span};
+
+use super::external::ErasedFamily;
+use super::unused::UnusedSettings;
+use super::wiring::Wiring;
+use super::{Ability, External, Family, Placement, Protocol, Upstream};
+use crate::file::cluster::Members;
+use crate::file::model::{Replica, Scenario};
+use crate::file::reader::Table;
+use crate::file::write::text;
+use crate::history::SetMerge;
+use crate::session::{Opening, Session};
+
+/// Plain data that a [`Scenario`] can hold.
+pub(super) trait Data: Clone + Debug + PartialEq + Send + Sync + 'static {}
+
+impl<T: Clone + Debug + PartialEq + Send + Sync + 'static> Data for T {}
+
+/// The further settings of a protocol. The default means that a file gives none.
+pub(super) trait Extension: Data + Default {
+    /// The protocol's own settings.
+    type Base: Family + Data;
+
+    /// The declarations of the further settings.
+    const SETTINGS: &'static [Setting<Self>];
+    /// How many things [`Family::simplify`] can simplify in the base.
+    const BASE_SIMPLIFICATIONS: usize;
+
+    /// The protocol with its default settings.
+    fn standard() -> Protocol;
+
+    /// The settings in the protocol's own variant of [`Protocol`].
+    fn base(protocol: &Protocol) -> Option<&Self::Base>;
+
+    /// See [`Family::fixed_setting`]; it covers the base too.
+    fn fixed_setting(&self, base: &Self::Base, new: &Protocol) -> Option<&'static str>;
+
+    /// Writes the further settings.
+    fn write(&self, table: &mut text::Table, scenario: &Scenario);
+
+    /// See [`Family::copies_max`].
+    fn copies_max(&self, base: &Self::Base, replicas: &[Replica]) -> Option<u32> {
+        base.copies_max(replicas)
+    }
+
+    /// See [`Family::forget`].
+    fn forget(&mut self, _: NodeId) {}
+}
+
+#[derive(Clone, Debug, PartialEq)]
+pub(super) struct Extended<E: Extension> {
+    pub(super) settings: E::Base,
+    pub(super) extensions: E,
+}
+
+// Settings are never changed through a shared reference. Only a conflict handler that is a closure hides this from the compiler.
+impl<E: Extension> UnwindSafe for Extended<E> {}
+impl<E: Extension> RefUnwindSafe for Extended<E> {}
+
+impl<E: Extension> Extended<E> {
+    fn of(external: &External) -> Option<&Self> {
+        let family: &dyn Any = &*external.family;
+        family.downcast_ref()
+    }
+
+    pub(super) fn into_protocol(self) -> Protocol {
+        Protocol::External(External {
+            name: E::standard().name(),
+            family: Box::new(self),
+        })
+    }
+
+    /// The settings and extensions of a protocol, if it is the one that `E` extends.
+    pub(super) fn parts(protocol: &Protocol) -> Option<(&E::Base, Cow<'_, E>)> {
+        match protocol {
+            Protocol::External(external) => {
+                let extended = Self::of(external)?;
+                Some((&extended.settings, Cow::Borrowed(&extended.extensions)))
+            }
+            _ => Some((E::base(protocol)?, Cow::Owned(E::default()))),
+        }
+    }
+}
+
+impl<E: Extension> ErasedFamily for Extended<E> {
+    fn open(&self, opening: Opening<'_>) -> Box<dyn Session> {
+        E::standard().on_nodes(opening)
+    }
+
+    fn boxed_clone(&self) -> Box<dyn ErasedFamily> {
+        Box::new(self.clone())
+    }
+
+    fn equals(&self, other: &External) -> bool {
+        Self::of(other) == Some(self)
+    }
+
+    fn as_debug(&self) -> &dyn Debug {
+        self
+    }
+
+    fn built_in(&self) -> Option<Protocol> {
+        Some(E::standard())
+    }
+}
+
+/// Implements methods of [`Family`] by those of the settings. Where these get a scenario, they find the extensions in it.
+macro_rules! delegate {
+    ($(fn $name:ident($($argument:ident: $type:ty),*) $(-> $result:ty)?;)*) => {
+        $(fn $name(&self, $($argument: $type),*) $(-> $result)? {
+            Family::$name(&self.settings, $($argument),*)
+        })*
+    };
+}
+
+// A new method of `Family` must be delegated too, even if it has a default.
+#[warn(clippy::missing_trait_methods)]
+impl<E: Extension> Family for Extended<E> {
+    delegate! {
+        fn refuses(ability: Ability) -> Option<&'static str>;
+        fn message_kinds() -> &'static [&'static str];
+        fn note_kinds() -> &'static [&'static str];
+        fn numbered_name(index: usize) -> String;
+        fn leader() -> NodeId;
+        fn placement(scenario: &Scenario) -> Option<Placement>;
+        fn placement_at(scenario: &Scenario, at: Span) -> Option<Placement>;
+        fn repair_round(scenario: &Scenario) -> Option<Span>;
+        fn promises_every_replica() -> bool;
+        fn elects() -> bool;
+        fn set_merge() -> Option<SetMerge>;
+        fn makes_values() -> Option<&'static str>;
+        fn allows_repeated_values() -> bool;
+        fn unused_settings(scenario: &Scenario, unused: &mut UnusedSettings);
+        fn counts_replicas() -> bool;
+        fn role_when_down() -> Option<Role>;
+        fn wiring(scenario: &Scenario, at: Span) -> Wiring;
+        fn periodic_kinds() -> &'static [&'static str];
+        fn upstreams() -> &[Upstream];
+        fn read_extended(table: &Table<'_>, members: &Members<'_, '_>) -> Option<Protocol>;
+    }
+
+    fn copies_max(&self, replicas: &[Replica]) -> Option<u32> {
+        self.extensions.copies_max(&self.settings, replicas)
+    }
+
+    fn fixed_setting(&self, new: &Protocol) -> Option<&'static str> {
+        self.extensions.fixed_setting(&self.settings, new)
+    }
+
+    fn read(&mut self, table: &Table<'_>, members: &Members<'_, '_>) {
+        self.settings.read(table, members);
+    }
+
+    fn write(&self, table: &mut text::Table, scenario: &Scenario, first: NodeId) {
+        self.settings.write(table, scenario, first);
+        self.extensions.write(table, scenario);
+    }
+
+    fn simplify(&mut self, number: usize) -> Option<bool> {
+        let Some(number) = number.checked_sub(E::BASE_SIMPLIFICATIONS) else {
+            return self.settings.simplify(number);
+        };
+        Some(
+            E::SETTINGS
+                .get(number)?
+                .take_over(&mut self.extensions, &E::default()),
+        )
+    }
+
+    fn leave_out_sizes(&mut self) {
+        self.settings.leave_out_sizes();
+    }
+
+    fn forget(&mut self, node: NodeId) {
+        self.settings.forget(node);
+        self.extensions.forget(node);
+    }
+}

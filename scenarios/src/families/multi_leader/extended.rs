@@ -1,0 +1,52 @@
+//! A multi-leader cluster whose file uses [`Extensions`]. See [`families::extended`](crate::families::extended).
+
+use seedbed_protocols::replication::multi_leader::{EXTENSIONS, Extensions, SETTINGS, Settings};
+use seedbed_protocols::settings::Setting;
+
+use crate::families::extended::{self, Extension};
+use crate::families::{Protocol, declared};
+use crate::file::model::Scenario;
+use crate::file::write::text;
+
+pub(super) type Extended = extended::Extended<Extensions>;
+
+impl Extension for Extensions {
+    type Base = Settings;
+
+    const SETTINGS: &'static [Setting<Self>] = EXTENSIONS;
+    const BASE_SIMPLIFICATIONS: usize = SETTINGS.len();
+
+    fn standard() -> Protocol {
+        Protocol::MultiLeader(super::standard())
+    }
+
+    fn base(protocol: &Protocol) -> Option<&Settings> {
+        match protocol {
+            Protocol::MultiLeader(settings) => Some(settings),
+            _ => None,
+        }
+    }
+
+    fn fixed_setting(&self, old: &Settings, new: &Protocol) -> Option<&'static str> {
+        let (new, new_extensions) = Extended::parts(new)?;
+        if old.follows != new.follows {
+            Some("which replicas lead, because each leader numbers its own writes")
+        } else if old.conflicts != new.conflicts
+            || old.clock != new.clock
+            || old.texts != new.texts
+            || old.counters != new.counters
+            || old.sets != new.sets
+        {
+            Some("how it resolves conflicts, because stored versions follow the old rule")
+        } else if self.evicts(old) != new_extensions.evicts(new) {
+            Some("whether it evicts leaders, because only such a cluster stores its grants")
+        } else {
+            None
+        }
+    }
+
+    fn write(&self, table: &mut text::Table, _: &Scenario) {
+        let unstructured = |name: &str| unreachable!("{name} is a value");
+        declared::write(table, EXTENSIONS, (self, &Self::default()), unstructured);
+    }
+}
