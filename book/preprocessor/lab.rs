@@ -13,6 +13,7 @@ use seedbed_scenarios::compare::{self, Comparison};
 use seedbed_scenarios::draw::{self, Theme};
 use seedbed_scenarios::import::{self, Hints};
 use seedbed_scenarios::report::Report;
+use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep, Session};
 use seedbed_scenarios::{catalog, file};
 use seedbed_sim::{Instant, Seed};
@@ -123,8 +124,12 @@ impl Lab for Catalog {
 
     fn run(&self, run: &Run) -> Result<ReportText, String> {
         let edited = (run.scenario.as_str(), run.change.as_ref());
-        let session = self.open(edited, &run.file_name(), run.seed, Keep::Digest)?;
-        let report = session.narrated_report();
+        let (name, seed) = (run.file_name(), Seed(run.seed.unwrap_or(DEFAULT_SEED)));
+        let scenario = self.scenario(edited, &name)?;
+        let open = |keep| session::open(&name, scenario.clone(), seed, keep);
+        let mut report = open(Keep::Digest).narrated_report();
+        let lab = seedbed::text::explore_command(&name, &[], seed.0, None);
+        report.cause = why::causes(&report, &scenario, &|| open(Keep::Everything), &lab);
         check_expectations(run, &report)?;
         let wrapped = |columns| match &run.part {
             None => Ok(report.to_short_text(columns)),
@@ -232,19 +237,32 @@ impl Catalog {
     /// A run of a scenario, edited where a chapter says so; `name` is what the reader calls it then.
     fn open(
         &self,
-        (scenario, change): (&str, Option<&Change>),
+        edited: (&str, Option<&Change>),
         name: &str,
         seed: Option<u64>,
         keep: Keep,
     ) -> Result<Box<dyn Session>, String> {
+        let seed = Seed(seed.unwrap_or(DEFAULT_SEED));
+        Ok(session::open(
+            name,
+            self.scenario(edited, name)?,
+            seed,
+            keep,
+        ))
+    }
+
+    /// A scenario of the catalog, after any edit.
+    fn scenario(
+        &self,
+        (scenario, change): (&str, Option<&Change>),
+        name: &str,
+    ) -> Result<file::Scenario, String> {
         let original = self.show(scenario)?;
         let text = match change {
             None => original,
             Some(change) => change.apply(&original)?,
         };
-        let scenario = file::parse(name, &text).map_err(|errors| errors.to_string())?;
-        let seed = Seed(seed.unwrap_or(DEFAULT_SEED));
-        Ok(session::open(name, scenario, seed, keep))
+        file::parse(name, &text).map_err(|errors| errors.to_string())
     }
 }
 

@@ -28,3 +28,4 @@ mod swarm;
 mod time_travel;
 mod views;
 mod why;
+mod why_causes;

@@ -113,6 +113,9 @@ const BASES: &[Base] = &[
                 r#"membership=[{ at = "EARLY", leave = "replica-2" }, { at = "LATE", join = "replica-2" }]"#,
             ],
             &[r#"restore=[{ replica = "replica-2", backup = "EARLY", at = "LATE" }]"#],
+            &[r#"replication=[{ at = "LATE", copies = 2 }]"#],
+            &[r#"repair=[{ at = "EARLY" }, { at = "LATE", replica = "replica-2" }]"#],
+            &[r#"cleanup=[{ at = "LATE" }]"#],
         ],
     },
     Base {
@@ -220,6 +223,9 @@ fn a_shrunk_file_runs_and_shows_the_same_violation() {
             "membership",
             "restore",
             "rewire",
+            "replication",
+            "repair",
+            "cleanup",
         ] {
             assert!(!text.contains(table), "{table} is not needed in\n{text}");
         }
@@ -342,6 +348,17 @@ fn a_restore_that_causes_a_stale_read_is_kept_and_moved() {
 }
 
 #[test]
+fn a_new_replication_factor_that_causes_a_stale_read_is_kept() {
+    let scenario = runs::scenario("quorum/new-site");
+    let violated = scenario
+        .expectations
+        .iter()
+        .find(|it| it.to_string().ends_with("is violated"));
+    let (_, text) = shrunk_file(&scenario, violated.unwrap().check, u64::MAX);
+    assert!(text.contains("Without the `replication` entry"), "{text}");
+}
+
+#[test]
 fn one_kind_of_incident_does_not_shrink_to_another() {
     // Both violate `durability`. The lost write of z comes later, and would make the smaller file.
     let assignments = [
@@ -356,4 +373,22 @@ fn one_kind_of_incident_does_not_shrink_to_another() {
         IncidentKind::UndoneDelete
     );
     shrunk_file(&scenario, "durability", u64::MAX);
+}
+
+#[test]
+fn faults_of_every_kind_can_be_written_down() {
+    let nemesis = r#"nemesis+={ faults = "all", rate_per_minute = 1200, lasts = { from = "1ms", to = "300ms" }, at_most = 4, start = "300ms" }"#;
+    let base = &BASES[0];
+    for name in ["a", "b", "c", "d"] {
+        // A nemesis draws by its name.
+        let assignments = [
+            nemesis.to_owned(),
+            format!("nemesis.1.name={name}"),
+            "expect+={ check = \"linearizable\", verdict = \"holds\" }".to_owned(),
+        ];
+        let (_, scenario) = edit::apply("test.toml", base.text, &assignments).unwrap();
+        // The search ends at its first candidate, which has all the faults.
+        let (small, text) = shrunk_file(&scenario, "linearizable", 5);
+        assert!(small.after.faults > 10, "{text}");
+    }
 }

@@ -24,7 +24,7 @@ const PINNED: &[[&str; 4]] = &[
     [
         "ddia/5-8",
         "stale read",
-        "fourth answers",
+        "dave answers",
         "from leader-2 to leader-3",
     ],
     [
@@ -48,8 +48,8 @@ const PINNED: &[[&str; 4]] = &[
     [
         "failover/lost-writes",
         "lost write",
-        "leads in epoch 2",
-        "leads in epoch 2",
+        "leader of epoch 2",
+        "leader of epoch 2",
     ],
     ["failover/split-brain", "split brain", "epoch 2", "epoch 2"],
     [
@@ -109,16 +109,20 @@ const PINNED: &[[&str; 4]] = &[
     ],
 ];
 
-struct Case {
-    variant: Variant,
-    run: Box<dyn Session>,
-    incidents: Vec<Arc<IncidentView>>,
+pub(crate) struct Case {
+    pub(crate) variant: Variant,
+    pub(crate) run: Box<dyn Session>,
+    pub(crate) incidents: Vec<Arc<IncidentView>>,
 }
 
 impl Case {
-    fn new(name: &str, assignments: &[&str]) -> Self {
+    pub(crate) fn new(name: &str, assignments: &[&str]) -> Self {
+        Self::of_text(name, catalog::find(name).unwrap().text, assignments)
+    }
+
+    pub(crate) fn of_text(name: &str, text: &str, assignments: &[&str]) -> Self {
         let assignments: Vec<String> = assignments.iter().map(ToString::to_string).collect();
-        let variant = Variant::parse(name, catalog::find(name).unwrap().text).unwrap();
+        let variant = Variant::parse(name, text).unwrap();
         let variant = variant.with_settings(&assignments).unwrap();
         let mut run = variant.open(SEED, Keep::Everything);
         run.run_to_end();
@@ -129,11 +133,11 @@ impl Case {
         }
     }
 
-    fn trace(&self, incident: &IncidentView) -> ExplanationView {
+    pub(crate) fn trace(&self, incident: &IncidentView) -> ExplanationView {
         why::trace(self.variant.scenario(), &*self.run, incident)
     }
 
-    fn incident(&self, title: &str) -> &IncidentView {
+    pub(crate) fn incident(&self, title: &str) -> &IncidentView {
         self.incidents
             .iter()
             .find(|it| it.title == title)
@@ -157,7 +161,7 @@ impl Case {
         explanation
     }
 
-    fn confirmed(&self, incident: &IncidentView) -> ExplanationView {
+    pub(crate) fn confirmed(&self, incident: &IncidentView) -> ExplanationView {
         let mut explanation = self.trace(incident);
         why::confirm(
             &self.variant,
@@ -181,11 +185,17 @@ impl Case {
     /// Checks a story statement against the trace: its time, its node and the kind of event.
     fn check_step(&self, statement: &StatementView) {
         let line = self.line(statement).unwrap();
-        let (millis, text) = statement.text.split_once(" ms: ").unwrap();
-        assert!(
-            (millis.parse::<f64>().unwrap() - line.at.as_millis_f64()).abs() < 0.0011,
-            "{text}: {line:?}"
-        );
+        let (time, text) = statement.text.split_once(": ").unwrap();
+        match time
+            .strip_suffix(" ms")
+            .and_then(|it| it.parse::<f64>().ok())
+        {
+            Some(millis) => assert!(
+                (millis - line.at.as_millis_f64()).abs() < 0.0011,
+                "{text}: {line:?}"
+            ),
+            None => assert_eq!(time, line.at.to_string(), "{text}"),
+        }
         assert!(
             line.node
                 .is_none_or(|node| text.contains(self.variant.scenario().name(node))),
@@ -380,8 +390,10 @@ fn replicas_that_had_no_time_to_compare_their_data_have_not_diverged() {
         assert_eq!(converges(&hurried), None, "{name}");
         assert!(
             hurried
-                .first_cause("failed recovery")
-                .contains("`settle` gives them only 10 s")
+                .incidents
+                .iter()
+                .all(|it| it.title != "failed recovery"),
+            "{name}"
         );
         assert_eq!(converges(&with("settle=30m")), Some(true), "{name}");
     }

@@ -104,7 +104,10 @@ pub(super) fn cause(out: &mut Page, report: &NarratedReport) {
     if !report.cause.is_empty() {
         out.section("Why");
     }
-    for paragraph in &report.cause {
+    for (index, paragraph) in report.cause.iter().enumerate() {
+        if index > 0 {
+            out.line("");
+        }
         out.paragraph("", paragraph);
     }
 }

@@ -72,7 +72,10 @@ impl TimedSetting {
 impl fmt::Display for TimedSetting {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let (list, at) = (&self.list, self.at());
-        write!(f, "the `{list}` entry at {at} ({})", self.action())
+        match self.action().as_str() {
+            "" => write!(f, "the `{list}` entry at {at}"),
+            action => write!(f, "the `{list}` entry at {at} ({action})"),
+        }
     }
 }
 

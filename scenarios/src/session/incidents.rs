@@ -9,7 +9,9 @@ use std::sync::Arc;
 use seedbed_sim::{EventId, Fault, Instant};
 
 use super::Session;
-use super::evidence::{KeyHistory, Recording, Succession, includes, missed_update, shows};
+use super::evidence::{
+    CounterHistory, KeyHistory, Recording, Succession, includes, missed_sum, missed_update, shows,
+};
 use crate::checkers::Terms;
 use crate::checkers::story::{object, the_update};
 use crate::file::model::Scenario;
@@ -34,14 +36,16 @@ struct Collector<'a> {
 
 /// The incidents of a finished run, sorted by event.
 pub(super) fn incidents(scenario: &Scenario, session: &dyn Session) -> Vec<Arc<IncidentView>> {
-    let Some(run) = Recording::new(scenario, session) else {
-        return Vec::new();
-    };
+    Recording::new(scenario, session).map_or_else(Vec::new, |run| incidents_of(&run))
+}
+
+/// The same, of a recording.
+pub(super) fn incidents_of(run: &Recording<'_>) -> Vec<Arc<IncidentView>> {
     let mut collector = Collector {
-        run: &run,
+        run,
         incidents: BTreeMap::new(),
     };
-    for finding in session.findings() {
+    for finding in run.session.findings() {
         collector.add_finding(finding);
     }
     collector.add_failover_losses();
@@ -163,8 +167,7 @@ fn summary(run: &Recording<'_>, finding: &AnomalyView, moment: Moment<'_>) -> St
             format!("in the end, {}", finding.summary)
         }
         "no-sibling-explosion" if is_early => format!("later, {}", finding.summary),
-        // A checker sees only the history. The trace does explain it.
-        _ => finding.summary.replace(", which nothing explains", ""),
+        _ => finding.summary.clone(),
     }
 }
 
@@ -202,12 +205,14 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
             .or_else(|| Some(unserved(run, witness().min_by_key(|it| it.id)?)))
             .unwrap_or_else(|| at_reply(IncidentKind::Outage)),
         (check @ ("durability" | "no-duplicated-effect"), Some(last)) => {
-            let is_counter = witness().any(|it| matches!(it.function, Function::Add(_)));
+            let is_counter = witness().any(is_addition);
             let excess = is_counter.then(|| overcount(run, &last.key)).flatten();
             if excess.is_some() || check != "durability" {
                 at(IncidentKind::DuplicatedEffect, excess)
             } else if last.is_ok() && !is_counter {
                 loss(run, last)
+            } else if let Some(moment) = lost_addition(run, &last.key) {
+                moment
             } else {
                 let key = KeyHistory::of_key(run, &last.key, last.invoked_by);
                 let stored = key.changes.iter().find(|it| shows(it.after.as_ref(), last));
@@ -243,10 +248,21 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
                 })
             })
             .unwrap_or_else(|| at_reply(IncidentKind::SplitBrain)),
-        ("no-lost-update", _) => at_reply(IncidentKind::LostUpdate),
+        ("no-lost-update", _) => culprit
+            .and_then(|it| lost_addition(run, &it.key))
+            .unwrap_or_else(|| at_reply(IncidentKind::LostUpdate)),
         ("no-reused-number", _) => at_reply(IncidentKind::ReusedNumber),
         (_, Some(last)) if missed_update(&run.history, last, &finding.operations).is_some() => {
             at_reply(IncidentKind::StaleRead)
+        }
+        (_, Some(last)) if witness().any(is_addition) => {
+            if missed_sum(&run.history, last).is_some() {
+                at_reply(IncidentKind::StaleRead)
+            } else if let Some(excess) = overcount(run, &last.key) {
+                at(IncidentKind::DuplicatedEffect, Some(excess))
+            } else {
+                at_reply(IncidentKind::UnexpectedResult)
+            }
         }
         (_, Some(last))
             if last.is_ok() && matches!(last.function, Function::CompareAndSet { .. }) =>
@@ -299,6 +315,26 @@ fn loss<'a>(run: &Recording<'_>, update: &'a Operation) -> Moment<'a> {
     }
 }
 
+fn is_addition(operation: &Operation) -> bool {
+    matches!(operation.function, Function::Add(_))
+}
+
+/// When a counter fell back on the replica that had accepted an addition.
+fn lost_addition<'a>(run: &'a Recording<'_>, key: &str) -> Option<Moment<'a>> {
+    let counter = CounterHistory::new(run, key)?;
+    let setback = counter.setback(&|_| true)?;
+    let handler = setback.change.handler;
+    let event = match handler.what {
+        What::Boot { .. } => run.last_stop(handler.node, handler.event)?,
+        _ => handler,
+    };
+    Some(Moment {
+        kind: IncidentKind::LostWrite,
+        event,
+        operation: Some(setback.addition),
+    })
+}
+
 /// The handler in which a replica's log passed an update that the replica never applied.
 fn skipped(run: &Recording<'_>, update: &Operation) -> Option<TraceEvent> {
     let key = KeyHistory::of_update(run, update, run.last.event);
@@ -310,8 +346,8 @@ fn skipped(run: &Recording<'_>, update: &Operation) -> Option<TraceEvent> {
 
 /// The loss of the disk of a node that acknowledged an update in place of the key's replicas.
 fn wiped_acknowledger(run: &Recording<'_>, update: &Operation) -> Option<TraceEvent> {
-    let replicas = run.replicas_of(&update.key);
     let reply = run.reply(update);
+    let replicas = run.replicas_at(&update.key, reply.at);
     let stand_ins: Vec<_> = run
         .responses(update)
         .iter()

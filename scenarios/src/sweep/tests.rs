@@ -391,7 +391,10 @@ fn the_text_keeps_to_its_columns_and_holds_commands_to_paste() {
         assert_eq!(line, line.trim_end());
     }
     let none = tally(&[]).summary().to_text();
-    assert!(none.contains("0 of 100 runs missed an expectation"), "{none}");
+    assert!(
+        none.contains("0 of 100 runs missed an expectation"),
+        "{none}"
+    );
     assert!(none.contains("at most 3.00 %"), "{none}");
 }
 

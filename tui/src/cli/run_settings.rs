@@ -2,6 +2,7 @@
 
 use seedbed_scenarios::file::{self, Scenario, edit};
 use seedbed_scenarios::report::{ChangedRun, NarratedReport};
+use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::{self, Keep};
 use seedbed_sim::Seed;
 
@@ -9,6 +10,7 @@ use super::arguments::{Format, ReportLayout};
 use super::exit::Exit;
 use super::output::{self, print_as};
 use super::source::Source;
+use crate::text::explore_command;
 
 /// A scenario with the settings of the command line applied.
 pub(super) struct Configured {
@@ -39,13 +41,24 @@ impl Configured {
         })
     }
 
-    /// Prints the report of its run. With settings, it first runs the original scenario for comparison.
+    /// Prints the report of its run, with the cause of any anomaly. With settings, it first runs the original scenario for comparison.
     pub(super) fn print(
         &self,
         mut report: NarratedReport,
         format: Format,
         layout: ReportLayout,
     ) -> anyhow::Result<Exit> {
+        let seed = report.seed;
+        let open = || {
+            session::open(
+                &self.name,
+                self.scenario.clone(),
+                Seed(seed),
+                Keep::Everything,
+            )
+        };
+        let lab = explore_command(&self.name, &self.settings, seed, None);
+        report.cause = why::causes(&report, &self.scenario, &open, &lab);
         let warnings = &mut report.report.warnings;
         warnings.splice(..0, self.warnings.iter().cloned());
         let width = layout.width.unwrap_or_else(output::width);

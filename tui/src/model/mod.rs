@@ -17,7 +17,7 @@ pub use lab::{Bookmark, Explanation, Lab, LagUnit, List, Outcome, SPEEDS};
 pub use snapshot::{Query, Rows, RowsQuery, Snapshot};
 
 use ratatui::layout::Rect;
-use seedbed_scenarios::file::model::Suggestion;
+pub use seedbed_scenarios::file::model::Suggestion;
 
 use crate::actions::Context;
 use crate::canvas::Target;

@@ -1,10 +1,8 @@
 //! A scenario's card: what it teaches, what to try next, and what it expects.
 
-use seedbed_scenarios::file::model::Suggestion;
-
 use super::Document;
 use crate::actions::Action;
-use crate::model::{Command, Entry, Model};
+use crate::model::{Command, Entry, Model, Suggestion};
 use crate::theme::Tint;
 
 /// Writes the card of the open run, or of the scenario that is selected in the catalog.

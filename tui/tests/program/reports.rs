@@ -109,6 +109,30 @@ fn a_long_script_is_condensed_but_keeps_what_differs() {
 }
 
 #[test]
+fn an_anomaly_comes_with_its_cause_in_text_and_json() {
+    let bench = Bench::new();
+    let phrases = [
+        "Why",
+        "Stale read at",
+        "The link from leader to follower-1 is slow",
+        "Verdicts",
+    ];
+    says_in_order(&bench.prints(&["run", "ddia/5-3"]), &phrases);
+    let cause = |arguments: &[&str]| {
+        let output = bench.seedbed(&[&["run", "--format", "json"], arguments].concat()[..]);
+        let report: serde_json::Value = serde_json::from_slice(&output.stdout).expect("a report");
+        report["cause"][0].as_str().map(str::to_owned)
+    };
+    assert!(cause(&["quorum/zombie-delete"]).is_some_and(|it| it.contains("tombstone")));
+    assert_eq!(cause(&["ddia/5-3", "--set", "routing=leader"]), None);
+    let too_long = cause(&["ddia/5-3", "--set", "duration=15m"]).expect("a paragraph");
+    assert!(
+        too_long.ends_with("seedbed explore ddia/5-3 --seed 1 --set duration=15m"),
+        "{too_long}"
+    );
+}
+
+#[test]
 fn long_runs_are_told_in_hours_and_days() {
     let report = Bench::new().prints("run leaders/calendar");
     says(&report, &["1 h a partition splits", "until 1 d 1 h"]);

@@ -32,7 +32,7 @@ impl Narrative<'_> {
         } else {
             ("answer", " with stale data")
         };
-        let what = format!("{} by {}", the_update(victim), self.client(victim));
+        let what = self.by_client(victim);
         self.because(
             Some(answer),
             format!("{old} went on to {verb} {what}{harm}."),
@@ -92,6 +92,22 @@ impl Narrative<'_> {
                 "{a} and {b} applied two writes to {} in opposite orders, and each kept the one it applied last: {value_a} on {a}, {value_b} on {b}.",
                 key.key
             ));
+            for change in last_changes.into_iter().flatten() {
+                self.quote_notes(change.handler);
+            }
+            let (a, b) = (writes[0]?, writes[1]?);
+            let (earlier, later, node) = if a.id < b.id {
+                (a, b, pair[0])
+            } else {
+                (b, a, pair[1])
+            };
+            let applied = key
+                .changes_at(node)
+                .find(|it| shows(it.after.as_ref(), later))?;
+            return run
+                .history
+                .surely_before(earlier.id, later.id)
+                .then(|| self.overtaken(earlier, later, applied.handler))?;
         } else if let Some(write) = writes.into_iter().flatten().max_by_key(|it| it.id) {
             let node = pair.into_iter().find(|it| !shows(key.latest(*it), write))?;
             let spread = Propagation::follow(run, write, run.last.event)?;

@@ -2,7 +2,7 @@
 
 use seedbed_sim::EventId;
 
-use super::narrative::{Narrative, time};
+use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{Deadline, Propagation, delivery_behind};
 use crate::checkers::story::{object, quote_or_nothing, the_update};
 use crate::history::{Function, Operation};
@@ -43,9 +43,9 @@ impl<'a> Narrative<'a> {
         self.because(
             Some(arrival),
             format!(
-                "{name} did not have {} when {client} requested {}.",
-                the_update(first),
-                the_update(second)
+                "{name} had not applied {} when it received {}.",
+                self.by_client(first),
+                self.by_client(second)
             ),
         );
         self.step(arrival, format!("{client}'s request reaches {name}"));
@@ -79,8 +79,8 @@ impl<'a> Narrative<'a> {
             return self.conflict();
         };
         self.because(Some(run.reply(read)), format!(
-            "{} based {} on a read that returned {}, and so did not know of {} by {}. The store accepted both.",
-            self.client(second), the_update(second), quote_or_nothing(read.returned()), the_update(first), self.client(first)
+            "{} based {} on a read that returned {}, and so did not know of {}. The store accepted both.",
+            self.client(second), the_update(second), quote_or_nothing(read.returned()), self.by_client(first)
         ));
         for operation in [second, first, read].into_iter().chain(read_before(first)) {
             self.step_reply(operation);
@@ -138,6 +138,10 @@ impl<'a> Narrative<'a> {
                 self.step_change(&key.key, first);
                 self.step_change(&key.key, change);
                 if is_retry {
+                    self.because(Some(send), format!(
+                        "{client} retried because it had no answer after {}. Nothing told {} that the request had already been applied.",
+                        elapsed(update.invoked_at, send.at), self.name(change.handler.node)
+                    ));
                     self.step(send, format!("{client} sends the request again"));
                 }
                 self.step_change(

@@ -11,6 +11,7 @@ use crate::file::model::{ChangeAction, Scenario};
 use crate::history::{History, Operation};
 use crate::nemesis;
 use crate::search::shrink::{delivered_at_once, other_designs};
+use crate::search::timed::{self, TimedSetting};
 use crate::session::changes::{describe_assignments, describe_interception};
 use crate::session::evidence::{Recording, includes, missed_update};
 use crate::session::{self, Keep, Session};
@@ -147,6 +148,7 @@ fn candidates(narrative: &Narrative<'_>, variant: &Variant, seed: Seed) -> Vec<V
             .and_then(|send| without_delay(narrative, send)),
     );
     single.extend(without_changes(narrative));
+    single.extend(without_timed_settings(narrative));
     single.extend(suggested(variant));
     single.extend(without_faults(narrative, seed));
     let mut all: Vec<Vec<Candidate>> = single.into_iter().map(|it| vec![it]).collect();
@@ -275,6 +277,31 @@ fn without_changes(narrative: &Narrative<'_>) -> Vec<Candidate> {
     candidates
 }
 
+/// Removes one timed setting at a time, such as a join. A setting after the incident counts too: it may decide who holds a key in the end.
+fn without_timed_settings(narrative: &Narrative<'_>) -> Vec<Candidate> {
+    let original = narrative.run.scenario;
+    let mut settings: Vec<_> = TimedSetting::all(original)
+        .into_iter()
+        .enumerate()
+        .collect();
+    settings.reverse();
+    let (earlier, later): (Vec<_>, Vec<_>) = settings
+        .into_iter()
+        .partition(|(_, it)| Instant::ZERO + it.at() <= narrative.incident.at);
+    earlier
+        .into_iter()
+        .chain(later)
+        .filter_map(|(index, setting)| {
+            Some(Candidate {
+                condition: format!("Without {setting}"),
+                scenario: timed::without(original, index)?,
+                suspicion: None,
+            })
+        })
+        .take(FAULTS_MAX)
+        .collect()
+}
+
 /// Removes one fault at a time: first those that the explanation mentions, then others that began before the incident.
 fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
     let run = narrative.run;
@@ -337,7 +364,7 @@ fn effect(narrative: &Narrative<'_>, rerun: &dyn Session) -> Option<Effect> {
                 .any(|it| it.check == *name && it.holds == Some(true))
         })
     };
-    if incident.kind == IncidentKind::StaleRead {
+    if incident.kind == IncidentKind::StaleRead && !narrative.is_about_counter() {
         let (before, read) = (narrative.subject()?, subject?);
         if !read.is_ok() {
             return Some(Effect::Prevented(

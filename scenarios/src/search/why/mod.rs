@@ -8,13 +8,17 @@
 //! | [`confirm`] | counterfactuals | a few reruns, each with one change |
 //! | [`minimise`] | the smallest run that violates the same guarantee | [shrinking](super::shrink) |
 //!
+//! A report includes the first stage's cause, if a small budget suffices: see [`causes`].
+//!
 //! Most incidents come down to one question: why did this replica not have that update yet? [`propagation`] answers it. [`reads`],
-//! [`writes`], [`conflicts`] and [`cluster`] decide which replica and update to ask about. [`recovery`] looks for what
-//! outlasted the faults, and [`narrative`] collects the statements.
+//! [`writes`], [`counters`], [`conflicts`] and [`cluster`] decide which replica and update to ask about. [`repairs`] adds what became of
+//! hints and tombstones, and [`placement`] the changes of a key's replicas. [`recovery`] looks for what outlasted the faults, and
+//! [`narrative`] collects the statements.
 //!
 //! # Invariants
 //!
-//! 1. No rule knows a protocol or the name of a message. A protocol's notes are quoted, never interpreted.
+//! 1. No rule knows a protocol or the name of a message. A protocol's notes are quoted, except that [`repairs`] knows the
+//!    kinds of notes about hints and tombstones.
 //! 2. A rule that lacks its evidence says nothing. If no rule applies, the explanation says that no cause was found.
 //! 3. A counterfactual reports a run that was made.
 //! 4. Budgets count steps and runs, so the result does not depend on the machine.
@@ -27,15 +31,20 @@
 mod cluster;
 mod conflicts;
 mod counterfactuals;
+mod counters;
 mod minimal;
 mod narrative;
+mod placement;
 mod propagation;
 mod reads;
 mod recovery;
+mod repairs;
+mod report;
 mod writes;
 
 pub use counterfactuals::confirm;
 pub use minimal::minimise;
+pub use report::causes;
 
 use crate::file::model::Scenario;
 use crate::session::Session;
@@ -68,6 +77,8 @@ fn investigate<'a>(run: &'a Recording<'a>, incident: &'a IncidentView) -> Narrat
     let mut narrative = Narrative::new(run, incident);
     // A rule returns `None` where its evidence ends. What it has said until then stands.
     match incident.kind {
+        IncidentKind::StaleRead if narrative.is_about_counter() => narrative.stale_count(),
+        IncidentKind::LostWrite if narrative.is_about_counter() => narrative.lost_addition(),
         IncidentKind::StaleRead => narrative.stale_read(),
         IncidentKind::LostWrite | IncidentKind::UndoneDelete => narrative.lost_write(),
         IncidentKind::ConflictingWrites | IncidentKind::ReusedNumber => narrative.conflict(),

@@ -4,7 +4,7 @@ use seedbed_sim::{Instant, NodeId, Span};
 
 use crate::checkers::story::{object, quote_or_nothing, the_update};
 use crate::history::{Completion, Function, Operation, OperationId};
-use crate::session::evidence::{Recording, ValueChange};
+use crate::session::evidence::{Recording, ValueChange, is_counter};
 use crate::trace::{TraceEvent, What};
 use crate::view::{ExplanationView, FaultView, IncidentView, StatementView};
 
@@ -62,6 +62,21 @@ impl<'a> Narrative<'a> {
         self.name(self.run.event(operation.invoked_by).node)
     }
 
+    /// `ann's write of "x"`.
+    pub(super) fn by_client(&self, operation: &Operation) -> String {
+        let what = the_update(operation);
+        format!(
+            "{}'s {}",
+            self.client(operation),
+            what.trim_start_matches("the ")
+        )
+    }
+
+    pub(super) fn is_about_counter(&self) -> bool {
+        self.subject()
+            .is_some_and(|it| is_counter(&self.run.history, &it.key))
+    }
+
     /// The operation that the incident is about.
     pub(super) fn subject(&self) -> Option<&'a Operation> {
         Some(self.run.history.operation(self.incident.operation?))
@@ -112,8 +127,18 @@ impl<'a> Narrative<'a> {
 
     pub(super) fn step_invocation(&mut self, operation: &Operation) {
         let key = object(operation);
+        let quote = |value| quote_or_nothing(Some(value));
         let action = match &operation.function {
-            Function::Write(value) => format!("writes {key} = {}", quote_or_nothing(Some(value))),
+            Function::Write(value) => format!("writes {key} = {}", quote(value)),
+            Function::CompareAndSet { new, .. } => {
+                format!("begins a compare-and-set of {key} to {}", quote(new))
+            }
+            Function::Add(amount) => format!("adds {amount} to {key}"),
+            Function::Insert(element) => format!("inserts {} into {key}", quote(element)),
+            Function::Append(element) => format!("appends {} to {key}", quote(element)),
+            Function::Remove(element) => format!("removes {} from {key}", quote(element)),
+            Function::Create(value) => format!("creates {} in {key}", quote(value)),
+            Function::Execute(statement) => format!("executes {}", quote(statement)),
             Function::Read => format!("begins to read {key}"),
             Function::Delete => format!("deletes {key}"),
             _ => format!("requests {} on {key}", the_update(operation)),
@@ -197,6 +222,11 @@ impl<'a> Narrative<'a> {
         !faults.is_empty()
     }
 
+    /// The sentences of the cause; none if no rule found one.
+    pub(super) fn into_cause(self) -> Vec<String> {
+        self.cause.into_iter().map(|it| it.text).collect()
+    }
+
     pub(super) fn finish(mut self) -> ExplanationView {
         let run = self.run;
         if self.cause.is_empty() {
@@ -267,6 +297,9 @@ pub(super) fn plain(text: String) -> StatementView {
 /// An instant without trailing zeros.
 pub(super) fn time(at: Instant) -> String {
     let exact = at.to_string();
+    if at >= Instant::ZERO + Span::LONG {
+        return exact;
+    }
     format!(
         "{} ms",
         exact

@@ -8,11 +8,16 @@ use crate::history::Operation;
 use crate::session::evidence::{KeyHistory, Recording, ValueChange, includes, shows};
 use crate::trace::{TraceEvent, What};
 
+/// A link is slow if it takes more than this many times as long as another.
+const SLOW_LINK_FACTOR: u64 = 2;
+
 /// How one update spread through the cluster.
 pub(super) struct Propagation<'a> {
     run: &'a Recording<'a>,
     pub(super) update: &'a Operation,
     pub(super) key: KeyHistory,
+    /// The key's replicas when the update began, when it was needed, and at the end.
+    owners: Vec<NodeId>,
 }
 
 /// The moment at which a replica needed an update.
@@ -32,7 +37,20 @@ impl<'a> Propagation<'a> {
         through: EventId,
     ) -> Option<Self> {
         let key = KeyHistory::of_update(run, update, through);
-        (key.end >= through).then_some(Self { run, update, key })
+        let mut owners = key.replicas.clone();
+        for at in [update.invoked_at, run.event(through).at] {
+            for node in run.replicas_at(&key.key, at) {
+                if !owners.contains(&node) {
+                    owners.push(node);
+                }
+            }
+        }
+        (key.end >= through).then_some(Self {
+            run,
+            update,
+            key,
+            owners,
+        })
     }
 
     /// Whether a replica had the update, or a later one, just after an event.
@@ -42,8 +60,7 @@ impl<'a> Propagation<'a> {
     }
 
     pub(super) fn holders(&self, event: EventId) -> Vec<NodeId> {
-        self.key
-            .replicas
+        self.owners
             .iter()
             .copied()
             .filter(|it| self.has(*it, event))
@@ -53,7 +70,7 @@ impl<'a> Propagation<'a> {
     /// The first change on a replica of the key that shows the update.
     pub(super) fn origin(&self) -> Option<&ValueChange> {
         self.key.changes.iter().find(|it| {
-            self.key.replicas.contains(&it.handler.node) && shows(it.after.as_ref(), self.update)
+            self.owners.contains(&it.handler.node) && shows(it.after.as_ref(), self.update)
         })
     }
 
@@ -75,6 +92,11 @@ impl<'a> Propagation<'a> {
             .map(|it| it.handler)
     }
 
+    /// Whether a replica had applied the update by an event, even if it has lost it since.
+    pub(super) fn has_applied(&self, node: NodeId, event: EventId) -> bool {
+        self.applied(node).is_some_and(|it| it.event <= event)
+    }
+
     /// The delivery that brought the update to a replica.
     fn received(&self, node: NodeId) -> Option<TraceEvent> {
         let applied = self.applied(node)?;
@@ -86,7 +108,7 @@ impl<'a> Propagation<'a> {
         let delivery = delivery_behind(self.run, *appended.unwrap_or(&applied))?;
         // A replica that lacked the update did not send it, even if its message prompted the receiver to apply it.
         let send = self.run.event(delivery.cause);
-        let could_send = !self.key.replicas.contains(&send.node)
+        let could_send = !self.owners.contains(&send.node)
             || self
                 .applied(send.node)
                 .iter()
@@ -108,7 +130,7 @@ impl<'a> Propagation<'a> {
     pub(super) fn first_attempts(&self) -> Vec<TraceEvent> {
         let run = self.run;
         let mut handlers: Vec<TraceEvent> = Vec::new();
-        for node in &self.key.replicas {
+        for node in &self.owners {
             let Some(applied) = self.applied(*node) else {
                 continue;
             };
@@ -169,10 +191,7 @@ impl Narrative<'_> {
     ) -> Option<()> {
         let Deadline { event: needed, .. } = deadline;
         let node = needed.node;
-        if spread
-            .applied(node)
-            .is_some_and(|it| it.event <= needed.event)
-        {
+        if spread.has_applied(node, needed.event) {
             return None;
         }
         let mut route = spread.route(node);
@@ -227,6 +246,8 @@ impl Narrative<'_> {
             let sender = self.name(self.run.event(arrival.cause).node);
             self.step(*arrival, format!("{what} reaches {name} from {sender}"));
         }
+        self.not_an_owner(spread, node, needed.at);
+        self.hint(spread, node, Some(deadline));
         Some(())
     }
 
@@ -315,7 +336,12 @@ impl Narrative<'_> {
         });
     }
 
-    fn late(&mut self, update: &Operation, delivery: TraceEvent, deadline: Deadline<'_>) {
+    pub(super) fn late(
+        &mut self,
+        update: &Operation,
+        delivery: TraceEvent,
+        deadline: Deadline<'_>,
+    ) {
         let What::Deliver {
             from, arrived_at, ..
         } = delivery.what
@@ -361,7 +387,78 @@ impl Narrative<'_> {
             send,
             format!("{sender} sends {} to {receiver}", noun(update)),
         );
-        self.mention_obstacles(from, delivery.node, send.at, delivery.at);
+        self.held_up(send, delivery);
+    }
+
+    /// Explains why an update reached a replica only after a later one, which it applied in `handler`.
+    pub(super) fn overtaken(
+        &mut self,
+        earlier: &Operation,
+        later: &Operation,
+        handler: TraceEvent,
+    ) -> Option<()> {
+        let (run, node) = (self.run, handler.node);
+        let spread = Propagation::follow(run, earlier, handler.event)
+            .filter(|it| !it.has_applied(node, handler.event))?;
+        let attempt = spread
+            .first_attempts()
+            .into_iter()
+            .find(|it| it.node == node && it.cause < handler.event)?;
+        if attempt.took().is_none() {
+            self.dropped(earlier, attempt);
+        } else if attempt.event > handler.event {
+            let send = run.event(attempt.cause);
+            let (name, sender) = (self.name(node), self.name(send.node));
+            self.because(Some(handler), format!(
+                "{name} got {} at {}, while {}, which came first, was still on its way from {sender}.",
+                the_update(later), time(handler.at), the_update(earlier)
+            ));
+            self.step(
+                send,
+                format!("{sender} sends {} to {name}", the_update(earlier)),
+            );
+            self.step(handler, format!("{name} applies {}", the_update(later)));
+            self.held_up(send, attempt);
+        }
+        Some(())
+    }
+
+    /// Mentions the slow link or the faults that delayed a message.
+    fn held_up(&mut self, send: TraceEvent, delivery: TraceEvent) {
+        let (run, from, to) = (self.run, send.node, delivery.node);
+        let network = &run.scenario.configuration_at(send.at).network;
+        let delay = |receiver| network.between(from, receiver).delay.mean();
+        let rounded = |span| elapsed(Instant::ZERO, Instant::ZERO + span);
+        let others = run
+            .scenario
+            .node_ids()
+            .filter(|it| run.is_replica(*it) && ![from, to].contains(it));
+        let fastest = others.min_by_key(|it| delay(*it));
+        let own = delay(to);
+        let is_slower = |other: Span| own > other.saturating_mul(SLOW_LINK_FACTOR);
+        let faster = fastest.filter(|it| is_slower(delay(*it)));
+        // A link does not explain a message that took far longer than usual.
+        if (faster.is_some() || is_slower(network.default.delay.mean()))
+            && own.saturating_mul(2) >= delivery.at.since(send.at)
+        {
+            let comparison = faster.map_or(String::new(), |it| {
+                format!(
+                    ", compared with {} to {}",
+                    rounded(delay(it)),
+                    self.name(it)
+                )
+            });
+            self.because(
+                None,
+                format!(
+                    "The link from {} to {} is slow: a message takes about {}{comparison}.",
+                    self.name(from),
+                    self.name(to),
+                    rounded(own)
+                ),
+            );
+        }
+        self.mention_obstacles(from, to, send.at, delivery.at);
         self.late_message.get_or_insert(send);
     }
 

@@ -42,12 +42,22 @@ impl Narrative<'_> {
             return self.lost_in_failover(&spread, failover);
         }
         if responses.iter().any(|it| spread.has(it.node, it.event)) {
-            return self.overtaken_read(read, &spread, answer);
+            return self
+                .read_without_tombstone(&spread, &responses)
+                .or_else(|| self.overtaken_read(read, &spread, answer));
         }
+        self.left_behind(&spread, answer);
         let nodes: Vec<NodeId> = responses.iter().map(|it| it.node).collect();
         let mut holders = spread.holders(answer.event);
         holders.retain(|it| !nodes.contains(it));
-        if nodes.len() > 1 && !holders.is_empty() {
+        let removal = spread
+            .key
+            .removals(run, update)
+            .into_iter()
+            .rfind(|it| nodes.contains(&it.handler.node) && it.handler.event < answer.event);
+        // After a delete has been undone, a node without the key may only have removed its tombstone.
+        let is_undone = removal.is_some() && update.written().is_none();
+        if nodes.len() > 1 && !holders.is_empty() && !is_undone {
             self.because(
                 Some(answer),
                 format!(
@@ -58,11 +68,7 @@ impl Narrative<'_> {
                 ),
             );
         }
-        let removals = spread.key.removals(run, update);
-        if let Some(removal) = removals
-            .iter()
-            .rfind(|it| nodes.contains(&it.handler.node) && it.handler.event < answer.event)
-        {
+        if let Some(removal) = removal {
             return self.removed(&spread, removal);
         }
         if holders.is_empty() && self.never_stored(&spread).is_some() && spread.was_never_stored() {

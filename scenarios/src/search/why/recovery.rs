@@ -20,7 +20,6 @@ impl Narrative<'_> {
             return Some(());
         }
         self.unreadable_replica()
-            .or_else(|| self.slow_repair())
             .or_else(|| self.slow_apply())
             .or_else(|| {
                 let links = self.used_links();
@@ -86,18 +85,6 @@ impl Narrative<'_> {
         );
         self.mention_faults(Instant::ZERO, run.last.at, &|it| damages(&it.fault, node));
         Some(())
-    }
-
-    fn slow_repair(&mut self) -> Option<()> {
-        let run = self.run;
-        let scenario = run.scenario.configuration_at(run.last.at);
-        let round = scenario.cluster.protocol.family().repair_round(scenario)?;
-        // A cluster whose replicas agree ends before its time is up.
-        let is_out_of_time =
-            run.session.now() >= Instant::ZERO + run.scenario.duration + run.scenario.settle;
-        (is_out_of_time && round > run.scenario.settle).then(|| self.because(None, format!(
-            "The replicas need up to {round} to compare their data, but `settle` gives them only {}.", run.scenario.settle
-        )))
     }
 
     fn slow_apply(&mut self) -> Option<()> {

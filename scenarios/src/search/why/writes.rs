@@ -38,6 +38,7 @@ impl<'a> Narrative<'a> {
         if spread.was_never_stored() {
             return self.never_stored(&spread);
         }
+        self.left_behind(&spread, run.last);
         let node = *spread
             .key
             .replicas
@@ -146,11 +147,7 @@ impl<'a> Narrative<'a> {
         });
         let is_older = winner.is_some_and(|it| run.history.surely_before(it.id, update.id));
         let replacement = match winner {
-            Some(winner) if is_of_set => format!(
-                "let {}'s {} of the same element win",
-                self.client(winner),
-                winner.function.name()
-            ),
+            Some(winner) if is_of_set => format!("let {} win", self.by_client(winner)),
             Some(_) if is_older => format!("went back to the older value {after}"),
             Some(winner) => format!("let {}'s concurrent value {after} win", self.client(winner)),
             None if removal.after.is_none() => format!("removed {}", spread.key.key),
@@ -161,32 +158,30 @@ impl<'a> Narrative<'a> {
             format!("{name} had applied {what}, but {replacement}{source}."),
         );
         self.quote_notes(handler);
-        if update.written().is_none()
-            && let Some(applied) = spread.applied(handler.node)
-        {
-            // Background work, such as purging tombstones, can make a replica forget a delete without changing any value.
-            let background = run.between(applied.event, handler.event).find(|it| {
-                it.node == handler.node
-                    && it.what == What::Note
-                    && matches!(run.event(it.cause).what, What::Timer { .. })
-                    && self
-                        .trace_text(*it)
-                        .split(' ')
-                        .any(|word| word == spread.key.key)
-            });
-            if let Some(note) = background {
-                self.because(
-                    Some(note),
-                    format!(
-                        "Before that, {}.",
-                        self.trace_text(note).replacen(": ", " reported: ", 1)
-                    ),
-                );
-                self.step_from_trace(note);
-            }
+        let tombstone = self.tombstone_removal(spread, handler.node, handler.event);
+        if let Some(removal) = tombstone {
+            self.forgot_delete(spread, removal);
         }
         let winner = winner?;
         self.step_invocation(winner);
+        if tombstone.is_some() {
+            // The sender may only have passed the value on, as a read repair does.
+            let nodes = sender
+                .map(|it| it.node)
+                .into_iter()
+                .chain(run.scenario.node_ids());
+            let mut holders =
+                nodes.filter(|it| shows(spread.key.value(*it, handler.event), winner));
+            let holder = holders.find(|it| !spread.has_applied(*it, handler.event))?;
+            self.kept_deleted_value(spread, holder, handler);
+            return Some(());
+        }
+        if is_older
+            && sender.is_some()
+            && let Some(applied) = spread.applied(handler.node)
+        {
+            self.overtaken(winner, update, applied);
+        }
         if is_older
             && let (Some(first), Some(second)) =
                 (run.coordination(winner), run.coordination(update))
@@ -281,23 +276,31 @@ impl<'a> Narrative<'a> {
         let answer = *responses.last()?;
         let nodes: Vec<NodeId> = responses.iter().map(|it| it.node).collect();
         let (names, what, key) = (self.names(&nodes), the_update(update), &spread.key.key);
-        if nodes.iter().all(|it| !spread.key.replicas.contains(it)) {
+        let owners = run.replicas_at(key, update.invoked_at);
+        let later_owners = run.replicas_at(key, answer.at);
+        if nodes
+            .iter()
+            .all(|it| !owners.contains(it) && !later_owners.contains(it))
+        {
             self.because(
                 Some(answer),
                 format!(
                     "{names} acknowledged {what} in place of the replicas of {key}, which are {}.",
-                    self.names(&spread.key.replicas)
+                    self.names(&owners)
                 ),
             );
             let wiped =
                 |fault: &Fault| matches!(fault, Fault::Replace { node } if nodes.contains(node));
             if spread.was_never_stored() {
-                self.because(None, "It was never handed over to them.".to_owned());
+                self.because(
+                    None,
+                    "They kept it only as a hint, and never handed it over.".to_owned(),
+                );
             }
             self.mention_faults(answer.at, self.incident.at, &|it| wiped(&it.fault));
             let coordinator = run.coordination(update)?.node;
             self.mention_faults(update.invoked_at, answer.at, &|it| {
-                spread.key.replicas.iter().any(|replica| {
+                owners.iter().any(|replica| {
                     stops(&it.fault, *replica) || it.fault.cuts(coordinator, *replica).is_some()
                 })
             });
@@ -365,6 +368,8 @@ impl<'a> Narrative<'a> {
             if let Some(drop) = attempt {
                 self.dropped(spread.update, drop);
             }
+            self.not_an_owner(spread, node, self.run.last.at);
+            self.hint(spread, node, None);
         }
         Some(())
     }

@@ -27,7 +27,7 @@ pub(crate) struct ValueChange {
 /// One key on all replicas, over part of a run. A replica that is down keeps its last value until it restarts.
 pub(crate) struct KeyHistory {
     pub(crate) key: String,
-    /// The replicas that are meant to hold the key.
+    /// The replicas that are meant to hold the key at the end of the run.
     pub(crate) replicas: Vec<NodeId>,
     /// In event order.
     pub(crate) changes: Vec<ValueChange>,
@@ -146,6 +146,7 @@ impl KeyHistory {
             .operations()
             .rfind(|it| it.is_update() && (it.executes() || *it.key == self.key))
             .map_or(events.start, |it| run.reply(it).event);
+        let mut spent = 0;
         while replay.step() {
             let now = replay.evidence().expect("a fork has what its session has");
             for event in run.between(EventId(seen + 1), EventId(now.event_count())) {
@@ -166,7 +167,8 @@ impl KeyHistory {
                 break;
             }
             self.cost += STEP_COST;
-            if self.cost > BUDGET_ROWS {
+            run.spend(self.cost - std::mem::replace(&mut spent, self.cost));
+            if self.cost > BUDGET_ROWS || run.is_over_budget() {
                 self.is_complete = false;
                 break;
             }

@@ -5,13 +5,18 @@
 //!
 //! [`Evidence`] is the only part that is compiled once per protocol. [`Recording`] builds the queries on it.
 
+mod counters;
 mod key_history;
 mod updates;
+
+use std::cell::Cell;
+use std::sync::Arc;
 
 use bytes::Bytes;
 use seedbed_protocols::inspect::Positions;
 use seedbed_sim::{EventId, Instant, NodeId};
 
+pub(crate) use counters::{CounterHistory, Setback, count, is_counter, missed_sum};
 pub(crate) use key_history::{KeyHistory, ValueChange};
 pub(crate) use updates::{includes, missed_update, shows, stored_key};
 
@@ -23,7 +28,7 @@ use crate::file::model::Scenario;
 use crate::history::{History, Operation};
 use crate::measures::Divergence;
 use crate::trace::{TraceEvent, What};
-use crate::view::{FaultView, Window};
+use crate::view::{FaultView, IncidentView, Window};
 
 /// Random access to a run at its current position. Not a stable interface.
 pub trait Evidence {
@@ -111,6 +116,8 @@ pub(crate) struct Recording<'a> {
     pub(crate) faults: Vec<FaultView>,
     pub(crate) last: TraceEvent,
     reigns: Vec<Vec<&'a Reign>>,
+    /// The work that all replays together may still do, in rows read; `None` once they have exceeded it.
+    rows_left: Cell<Option<usize>>,
 }
 
 /// A leader and a later one.
@@ -140,7 +147,28 @@ impl<'a> Recording<'a> {
             faults,
             last,
             reigns,
+            rows_left: Cell::new(Some(usize::MAX)),
         })
+    }
+
+    /// Limits the work of all replays together. Once [it is exceeded](Self::is_over_budget), their results are incomplete.
+    pub(crate) fn with_budget(self, rows: usize) -> Self {
+        self.rows_left.set(Some(rows));
+        self
+    }
+
+    pub(crate) fn is_over_budget(&self) -> bool {
+        self.rows_left.get().is_none()
+    }
+
+    fn spend(&self, rows: usize) {
+        self.rows_left
+            .set(self.rows_left.get().and_then(|it| it.checked_sub(rows)));
+    }
+
+    /// What [`Session::incidents`] returns, within this recording's budget.
+    pub(crate) fn incidents(&self) -> Vec<Arc<IncidentView>> {
+        super::incidents::incidents_of(self)
     }
 
     /// An event of this run; the last one for a number beyond the end.
@@ -228,7 +256,15 @@ impl<'a> Recording<'a> {
         self.scenario.replica(node).is_some()
     }
 
-    /// The replicas that are meant to hold a key.
+    /// The replicas that are meant to hold a key at a time, if the changes that were due by then are complete.
+    pub(crate) fn replicas_at(&self, key: &str, at: Instant) -> Vec<NodeId> {
+        let family = self.scenario.cluster.protocol.family();
+        family
+            .placement_at(self.scenario, at.since(Instant::ZERO))
+            .map_or_else(|| self.replicas_of(key), |placement| placement(key))
+    }
+
+    /// The replicas that are meant to hold a key at the end of the run.
     pub(crate) fn replicas_of(&self, key: &str) -> Vec<NodeId> {
         if let Some(placement) = self
             .scenario
@@ -336,7 +372,9 @@ impl<'a> Recording<'a> {
         }
         // A sync that serves several writes has only one of them as its cause, so the last answer may be no descendant.
         let counts = coordinator.node != answer.node
-            || self.replicas_of(&operation.key).contains(&answer.node);
+            || self
+                .replicas_at(&operation.key, answer.at)
+                .contains(&answer.node);
         if counts && responses.iter().all(|it| it.node != answer.node) {
             responses.push(answer);
         }

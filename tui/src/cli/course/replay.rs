@@ -7,6 +7,7 @@ use anyhow::ensure;
 use clap::Args;
 use seedbed_scenarios::course::{Exercise, Simulation, Variant, lookup};
 use seedbed_scenarios::file::ScenarioErrors;
+use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::Keep;
 use seedbed_scenarios::sweep::replay_command;
 use seedbed_sim::Span;
@@ -59,9 +60,11 @@ pub(super) fn command(
 }
 
 pub(super) fn report(folder: &Folder, run: &Run, layout: ReportLayout) -> anyhow::Result<Exit> {
-    let report = simulation(folder, run)?
-        .open(run.seed.seed, Keep::Digest)
-        .narrated_report();
+    let (simulation, seed) = (simulation(folder, run)?, run.seed.seed);
+    let mut report = simulation.open(seed, Keep::Digest).narrated_report();
+    let lab = command(folder, "lab", run.exercise, run.variant(), seed);
+    let open = || simulation.open(seed, Keep::Everything);
+    report.cause = why::causes(&report, simulation.scenario(), &open, &lab);
     let width = layout.width.unwrap_or_else(output::width);
     let text = if layout.details {
         report.to_detailed_text(width)

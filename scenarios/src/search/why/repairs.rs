@@ -1,0 +1,180 @@
+//! Why the means of repair did not make up for a missed update: hints that were late or refused, and tombstones that were removed.
+
+use seedbed_sim::{EventId, Fault, NodeId};
+
+use super::narrative::{Narrative, elapsed, noun, time};
+use super::propagation::{Deadline, Propagation};
+use crate::checkers::story::quote_or_nothing;
+use crate::trace::{TraceEvent, What};
+
+// The kinds of notes, as scenario files name them.
+const TOMBSTONE_REMOVED: &str = "reaped";
+const HINT_KEPT: &str = "hinted";
+const HINT_REFUSED: &str = "refused-hint";
+const HINT_DELIVERED: &str = "handed-over";
+
+impl Narrative<'_> {
+    /// The note by which a replica removed the tombstone of an update, before an event.
+    pub(super) fn tombstone_removal(
+        &self,
+        spread: &Propagation<'_>,
+        node: NodeId,
+        before: EventId,
+    ) -> Option<TraceEvent> {
+        if spread.update.written().is_some() {
+            return None;
+        }
+        self.notes(spread, &[TOMBSTONE_REMOVED], before)
+            .into_iter()
+            .find(|it| it.node == node)
+    }
+
+    /// Says that a replica had removed its tombstone when it met the deleted value again.
+    pub(super) fn forgot_delete(&mut self, spread: &Propagation<'_>, removal: TraceEvent) {
+        let (name, key) = (self.name(removal.node), &spread.key.key);
+        self.because(Some(removal), format!(
+            "{name} had removed its tombstone of {key} at {}, {} after {}. Without it, {name} could not tell a deleted value from a new one.",
+            time(removal.at), elapsed(spread.update.invoked_at, removal.at), noun(spread.update)
+        ));
+        self.step(removal, format!("{name} removes the tombstone of {key}"));
+    }
+
+    /// Explains why a replica still had the deleted value at an event.
+    pub(super) fn kept_deleted_value(
+        &mut self,
+        spread: &Propagation<'_>,
+        node: NodeId,
+        moment: TraceEvent,
+    ) {
+        self.because(
+            None,
+            format!(
+                "{} had missed {}, and still held {}.",
+                self.name(node),
+                noun(spread.update),
+                quote_or_nothing(spread.key.value(node, moment.event))
+            ),
+        );
+        let attempts = spread.first_attempts();
+        if let Some(drop) = attempts
+            .iter()
+            .find(|it| it.node == node && it.event < moment.event)
+        {
+            self.dropped(spread.update, *drop);
+        }
+        self.not_an_owner(spread, node, moment.at);
+        self.hint(spread, node, None);
+    }
+
+    /// A read met the deleted value on one replica, and no tombstone on another.
+    pub(super) fn read_without_tombstone(
+        &mut self,
+        spread: &Propagation<'_>,
+        responses: &[TraceEvent],
+    ) -> Option<()> {
+        let stale = *responses.iter().find(|it| !spread.has(it.node, it.event))?;
+        let removal = responses
+            .iter()
+            .find_map(|it| self.tombstone_removal(spread, it.node, it.event))?;
+        let value = quote_or_nothing(spread.key.value(stale.node, stale.event));
+        let name = self.name(stale.node);
+        self.because(Some(stale), format!("{name} answered the read with {value}, and no other answer showed that it had been deleted."));
+        self.step(stale, format!("{name} answers the read with {value}"));
+        self.forgot_delete(spread, removal);
+        // If it has taken the value back from another replica, that is an incident of its own.
+        if !spread.has_applied(stale.node, stale.event) {
+            self.kept_deleted_value(spread, stale.node, stale);
+        }
+        Some(())
+    }
+
+    /// Says what became of the hint for a replica that lacked an update, if there was one or it was refused.
+    pub(super) fn hint(
+        &mut self,
+        spread: &Propagation<'_>,
+        node: NodeId,
+        deadline: Option<Deadline<'_>>,
+    ) -> Option<()> {
+        let (run, name, what) = (self.run, self.name(node), noun(spread.update));
+        let mut notes = self.notes(
+            spread,
+            &[HINT_KEPT, HINT_REFUSED, HINT_DELIVERED],
+            run.last.event,
+        );
+        notes.retain(|it| it.node != node && self.mentions(*it, name));
+        let end = deadline.map_or(run.last.event, |it| it.event.event);
+        let first = *notes
+            .iter()
+            .find(|it| it.about != HINT_DELIVERED && it.event < end)?;
+        let holder = self.name(first.node);
+        if first.about == HINT_REFUSED {
+            self.because(Some(first), format!(
+                "{holder} kept no hint for {name}, because the hint window had passed or it had too many hints."
+            ));
+            self.step(first, format!("{holder} keeps no hint for {name}"));
+            return Some(());
+        }
+        let delivery = notes.iter().find(|it| {
+            it.about == HINT_DELIVERED && it.node == first.node && it.event > first.event
+        });
+        let removal = self.tombstone_removal(
+            spread,
+            first.node,
+            delivery.map_or(end, |it| it.event.min(end)),
+        );
+        let fate = match (removal, delivery, deadline) {
+            (Some(removal), ..) => format!(
+                "removed the tombstone at {}, before it could hand it over",
+                time(removal.at)
+            ),
+            (None, Some(delivery), Some(deadline)) if delivery.event > end => format!(
+                "the handoff was not complete until {} after {name} had {}",
+                elapsed(deadline.event.at, delivery.at),
+                deadline.action
+            ),
+            (None, Some(_), _) => return None,
+            (None, None, _)
+                if notes
+                    .iter()
+                    .any(|it| it.about == HINT_REFUSED && it.node == first.node) =>
+            {
+                "dropped it before it could hand it over".to_owned()
+            }
+            (None, None, Some(_)) => "had not handed it over yet".to_owned(),
+            (None, None, None) => "did not hand it over before the run ended".to_owned(),
+        };
+        self.because(
+            Some(first),
+            format!("{holder} kept {what} as a hint for {name}, but {fate}."),
+        );
+        self.step(first, format!("{holder} keeps a hint for {name}"));
+        if delivery.is_none() {
+            self.mention_faults(first.at, run.event(end).at, &|it| {
+                it.fault == Fault::Replace { node: first.node }
+            });
+        }
+        Some(())
+    }
+
+    /// The notes of some kinds about an update's key, from its invocation to an event.
+    fn notes(&self, spread: &Propagation<'_>, kinds: &[&str], to: EventId) -> Vec<TraceEvent> {
+        self.run
+            .between(spread.update.invoked_by, to)
+            .filter(|it| {
+                it.what == What::Note
+                    && kinds.contains(&it.about)
+                    && self.mentions(*it, &spread.key.key)
+            })
+            .collect()
+    }
+
+    /// Whether the text of a note, after the name of its node, contains a key or a name.
+    fn mentions(&self, note: TraceEvent, words: &str) -> bool {
+        let text = self.trace_text(note);
+        text.match_indices(&format!(" {words}"))
+            .any(|(index, found)| {
+                let rest = &text[index + found.len()..];
+                rest.is_empty() || [" ", ", ", ": "].iter().any(|it| rest.starts_with(it))
+            })
+    }
+}

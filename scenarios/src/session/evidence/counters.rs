@@ -1,0 +1,145 @@
+//! What became of the additions to a counter. An addition leaves no value of its own, so it is recognised by the request behind it.
+
+use seedbed_sim::NodeId;
+
+use super::{KeyHistory, Recording, ValueChange};
+use crate::history::{Function, History, Operation, Value};
+use crate::trace::What;
+
+/// A handler applies a request at most this many events after its invocation, even if the request was forwarded and retried.
+const REQUEST_DEPTH: usize = 16;
+
+/// One counter on all replicas, from its first operation on.
+pub(crate) struct CounterHistory<'a> {
+    pub(crate) key: KeyHistory,
+    /// The acknowledged additions, each with the index of the change that first applied it, in that order.
+    applied: Vec<(&'a Operation, usize)>,
+    /// 1 if the acknowledged additions raise the counter, -1 if they lower it.
+    direction: i64,
+}
+
+/// A change that took an acknowledged addition away from the replica that had accepted it.
+pub(crate) struct Setback<'a, 'h> {
+    pub(crate) addition: &'a Operation,
+    pub(crate) applied: &'h ValueChange,
+    pub(crate) change: &'h ValueChange,
+}
+
+impl<'a> CounterHistory<'a> {
+    /// `None` if the key has no acknowledged additions, or has some in each direction: then a value does not show what it lacks.
+    pub(crate) fn new(run: &'a Recording<'_>, key: &str) -> Option<Self> {
+        let direction = direction(&run.history, key)?;
+        let mut waiting: Vec<&Operation> = additions(&run.history, key).map(|it| it.0).collect();
+        let key = KeyHistory::of_key(run, key, waiting.first()?.invoked_by);
+        let mut applied = Vec::new();
+        for (index, change) in key.changes.iter().enumerate() {
+            let mut causes = run.ancestors(change.handler.event).take(REQUEST_DEPTH);
+            if let Some(request) = causes.find(|it| matches!(it.what, What::Invoke { .. }))
+                && let Ok(place) = waiting.binary_search_by_key(&request.event, |it| it.invoked_by)
+            {
+                applied.push((waiting.remove(place), index));
+            }
+        }
+        Some(Self {
+            key,
+            applied,
+            direction,
+        })
+    }
+
+    /// The acknowledged additions with the changes that first applied them, in that order.
+    pub(crate) fn applied(&self) -> impl DoubleEndedIterator<Item = (&'a Operation, &ValueChange)> {
+        self.applied
+            .iter()
+            .map(|(addition, index)| (*addition, &self.key.changes[*index]))
+    }
+
+    /// Whether one value is further from zero than another.
+    pub(crate) fn is_ahead(&self, value: Option<&Value>, other: Option<&Value>) -> bool {
+        count(value).saturating_mul(self.direction) > count(other).saturating_mul(self.direction)
+    }
+
+    /// Whether no other replica had counted as far as this one before a change.
+    pub(crate) fn was_alone(&self, change: &ValueChange) -> bool {
+        let mut others = self
+            .key
+            .replicas
+            .iter()
+            .filter(|it| **it != change.handler.node);
+        others.all(|it| {
+            self.is_ahead(
+                change.before.as_ref(),
+                self.key.value(*it, change.handler.event),
+            )
+        })
+    }
+
+    /// The setback, on one of the given replicas, that is most likely to have lost an addition: one that no other replica could repair.
+    pub(crate) fn setback(
+        &self,
+        is_relevant: &dyn Fn(&ValueChange) -> bool,
+    ) -> Option<Setback<'a, '_>> {
+        let changes = self.key.changes.iter();
+        changes
+            .filter(|it| self.is_ahead(it.before.as_ref(), it.after.as_ref()) && is_relevant(it))
+            .filter_map(|change| {
+                let (addition, applied) = self.last_accepted(change.handler.node, change)?;
+                Some(Setback {
+                    addition,
+                    applied,
+                    change,
+                })
+            })
+            .min_by_key(|it| !self.was_alone(it.change))
+    }
+
+    fn last_accepted(
+        &self,
+        node: NodeId,
+        before: &ValueChange,
+    ) -> Option<(&'a Operation, &ValueChange)> {
+        self.applied()
+            .rfind(|(_, it)| it.handler.node == node && it.handler.event < before.handler.event)
+    }
+}
+
+/// The sum of the additions that were acknowledged before a read began, if the read returned less.
+pub(crate) fn missed_sum(history: &History, read: &Operation) -> Option<i64> {
+    if read.function != Function::Read || !read.is_ok() {
+        return None;
+    }
+    let earlier =
+        additions(history, &read.key).filter(|(it, _)| history.surely_before(it.id, read.id));
+    let sum = earlier.fold(0, |sum, (_, amount)| amount.saturating_add(sum));
+    let missing = sum.saturating_sub(count(read.returned()));
+    (missing.signum() == direction(history, &read.key)?).then_some(sum)
+}
+
+/// Whether clients use a key as a counter.
+pub(crate) fn is_counter(history: &History, key: &str) -> bool {
+    history
+        .operations()
+        .any(|it| matches!(it.function, Function::Add(_)) && &*it.key == key)
+}
+
+/// A counter that does not exist is 0.
+pub(crate) fn count(value: Option<&Value>) -> i64 {
+    value.and_then(Value::as_int).unwrap_or(0)
+}
+
+fn additions<'a>(history: &'a History, key: &str) -> impl Iterator<Item = (&'a Operation, i64)> {
+    history
+        .operations()
+        .filter_map(move |it| match it.function {
+            Function::Add(amount) if amount != 0 && it.is_ok() && &*it.key == key => {
+                Some((it, amount))
+            }
+            _ => None,
+        })
+}
+
+fn direction(history: &History, key: &str) -> Option<i64> {
+    let mut signs = additions(history, key).map(|(_, amount)| amount.signum());
+    let first = signs.next()?;
+    signs.all(|it| it == first).then_some(first)
+}
