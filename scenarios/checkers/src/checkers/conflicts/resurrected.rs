@@ -135,10 +135,10 @@ fn told(
     operations.push(delete);
     story.push(holding.line(question.at));
     let key = object(writer);
-    let (what, written, deleted) = match &deleter.function {
+    let (what, earlier, deleted) = match &deleter.function {
         Function::Remove(element) => (
             format!("{} in {key}", quote(element)),
-            "inserted the element",
+            "its last insertion".to_owned(),
             "removed",
         ),
         _ => (
@@ -146,14 +146,13 @@ fn told(
                 "{key} = {}",
                 writer.written().map_or_else(String::new, quote)
             ),
-            "wrote that value",
+            format!("{}, which nobody repeated", quote_update(writer)),
             "deleted",
         ),
     };
     story.push(format!(
-        "{} was acknowledged after {}, and nobody {written} again: no-resurrected-delete is violated.",
+        "{} was acknowledged after {earlier}: no-resurrected-delete is violated.",
         capital(&quote_update(deleter)),
-        quote_update(writer),
     ));
     let summary = format!(
         "{} {what} again after {} {deleted} it",
