@@ -1,10 +1,11 @@
 //! Large sets and lists: what is written grows with the changes, and a restart loses nothing.
 
 use bytes::Bytes;
-use seedbed_sim::{CrashPolicy, Disk, NodeId};
+use seedbed_sim::{CrashPolicy, Disk, NodeId, Span};
 
-use super::super::Settings;
-use super::cluster::{Cluster, delete, texts};
+use super::super::{Restore, Settings};
+use super::cases::quiet;
+use super::cluster::{Cluster, delete, put, texts};
 use crate::kv::{CausalContext, Operation};
 use crate::storage::EngineKind;
 
@@ -49,4 +50,34 @@ fn changing_a_large_set_writes_the_element_and_not_the_set() {
     assert_survives(&mut cluster, &expected);
     cluster.answer(delete("k"), CausalContext::default());
     assert_survives(&mut cluster, &[]);
+}
+
+#[test]
+fn a_backup_has_the_changes_in_the_journal_and_a_restore_discards_later_ones() {
+    let restored = NodeId(1);
+    let settings = Settings {
+        restores: vec![Restore {
+            backup: Span::from_secs(2),
+            at: Span::from_secs(4),
+            node: restored,
+        }],
+        ..quiet()
+    };
+    let mut cluster = Cluster::new(settings, EngineKind::Log, CrashPolicy::Drop);
+    for numbers in [0..25, 25..50] {
+        for number in numbers {
+            let (key, element) = (Bytes::from("k"), element(number).into());
+            cluster.answer(Operation::Add { key, element }, CausalContext::default());
+        }
+        cluster.pass(Span::from_millis(2_500));
+    }
+    let mut expected: Vec<String> = (0..25).map(element).collect();
+    expected.sort_unstable();
+    let held = |it: &Cluster| texts(it.contents(restored).get(&b"k"[..]));
+    assert_eq!(held(&cluster), expected);
+    // This write makes the replica sync.
+    cluster.answer(put("other", "value"), CausalContext::default());
+    cluster.host.crash(restored);
+    cluster.host.boot(restored);
+    assert_eq!(held(&cluster), expected);
 }
