@@ -288,6 +288,12 @@ mod tests {
     }
 
     #[test]
+    fn a_report_with_an_anomaly_has_its_cause() {
+        let report = run("ddia/5-3", None).unwrap();
+        assert!(report.contains("Why\n---\nStale read at"), "{report}");
+    }
+
+    #[test]
     fn a_scenario_runs_with_the_seed_that_is_asked_for() {
         let report = run("ddia/5-3", None).expect("a scenario of the catalog");
         let seed = report.lines().find(|line| line.starts_with("seed"));
