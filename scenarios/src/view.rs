@@ -15,6 +15,7 @@ mod settings;
 mod storage;
 mod sweep;
 mod table;
+mod table_layout;
 pub mod ticks;
 
 use std::sync::Arc;

@@ -7,7 +7,7 @@
 //! ```
 //!
 //! A [`recorder`] suits past events, which a node forgets when it crashes. [`by_node`] suits a node's present state, and needs nothing
-//! but the protocol's own code. If both give a section the same title, people are shown the recorder's. [`versions`], [`ring`] and
+//! but the protocol's own code. If both give a section the same title, people are shown the recorder's. [`versions`], [`writes`], [`ring`] and
 //! [`words`] are parts that recorders share.
 //!
 //! Recording costs time that a sweep should not spend. A session records from the start if it keeps its whole trace, or if it is told to.
@@ -18,6 +18,7 @@ pub(crate) mod recorder;
 pub(crate) mod ring;
 pub(crate) mod versions;
 pub(crate) mod words;
+pub(crate) mod writes;
 
 use std::sync::Arc;
 

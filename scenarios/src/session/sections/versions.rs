@@ -1,7 +1,5 @@
 //! The versions of keys: what each replica stores, and which write of a key replaced which (DDIA, figure 5-14).
 
-use std::collections::BTreeMap;
-
 use bytes::Bytes;
 use seedbed_protocols::inspect::StoredValue;
 use seedbed_protocols::kv::Content;
@@ -9,40 +7,22 @@ use seedbed_sim::{NodeId, Process};
 
 use super::recorder::RunState;
 use super::words;
-use crate::history::{Completion, Function, History, HistoryEvent, Place, SessionId, Value};
+use super::writes::{RECENT_EVENTS, WRITES_MAX, Write, bare_graph};
+use crate::history::History;
 use crate::report::text::plural;
 use crate::view::{
-    ColumnStyle, GraphNode, GraphView, ProtocolSection, SectionKind, TableCell, TableColumn,
-    TableRow, TableView, Tone,
+    ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };
 
 /// The most keys and replicas in the table.
 const KEYS_MAX: usize = 6;
 const REPLICAS_MAX: usize = 7;
 
-/// The most writes in the graph.
-pub(crate) const WRITES_MAX: usize = 12;
-
-/// How many of the history's latest events are searched for keys and writes, so that a frame costs the same in a long run.
-const RECENT_EVENTS: u32 = 4_096;
-
 /// The characters of a value that the table shows.
 const VALUE_CHARS_MAX: usize = 300;
 
 /// A longer value is shown once in its row.
 const REPEATED_CHARS_MAX: usize = 24;
-
-/// A write of a whole value, or a deletion.
-pub(crate) struct Write {
-    /// `None` for a deletion.
-    pub(crate) value: Option<Bytes>,
-    /// Who wrote it, and when.
-    pub(crate) origin: String,
-    /// The indexes of the earlier writes that it was based on.
-    pub(crate) based_on: Vec<usize>,
-    /// Whether its client is still waiting.
-    pub(crate) is_open: bool,
-}
 
 /// The table of keys by replicas and, if the selected key has several `writes`, their graph.
 pub(crate) fn sections<P: Process>(
@@ -283,106 +263,4 @@ fn graph(
         is_reported: siblings > 1,
         ..ProtocolSection::new(title, summary.join(", "), SectionKind::Graph(graph))
     })
-}
-
-/// The graph of writes alone, in which those without a successor are current.
-pub(crate) fn bare_graph(writes: &[Write]) -> GraphView {
-    let node = |(index, write): (usize, &Write)| GraphNode {
-        label: match &write.value {
-            Some(value) => words::plain(value, 2 * words::VALUE_CHARS_MAX),
-            None => "(deleted)".to_owned(),
-        },
-        origin: write.origin.clone(),
-        status: TableCell::default(),
-        is_current: !writes.iter().any(|it| it.based_on.contains(&index)),
-        predecessors: write.based_on.clone(),
-    };
-    GraphView {
-        headings: ["value", "written by", "outcome"],
-        nodes: writes.iter().enumerate().map(node).collect(),
-    }
-}
-
-/// The latest writes of a key, each based on what its client had read or written.
-pub(crate) fn recent_writes(history: &History, key: &str) -> Vec<Write> {
-    let from = Place(history.end().0.saturating_sub(RECENT_EVENTS));
-    let mut writes = writes_in_history(history, key, from);
-    let dropped = writes
-        .drain(..writes.len().saturating_sub(WRITES_MAX))
-        .count();
-    for write in &mut writes {
-        write.based_on = write
-            .based_on
-            .iter()
-            .filter_map(|it| it.checked_sub(dropped))
-            .collect();
-    }
-    writes
-}
-
-/// The writes of a key from a place in a history on. Writes that were refused are left out.
-pub(crate) fn writes_in_history(history: &History, key: &str, from: Place) -> Vec<Write> {
-    let mut writes: Vec<Write> = Vec::new();
-    let mut by_value: BTreeMap<&Value, usize> = BTreeMap::new();
-    let mut known: BTreeMap<SessionId, Vec<usize>> = BTreeMap::new();
-    for event in (from.0..history.end().0).filter_map(|place| history.event(Place(place))) {
-        let (HistoryEvent::Invoke(id) | HistoryEvent::Complete(id)) = event;
-        let operation = history.operation(id);
-        if &*operation.key != key || operation.is_fail() {
-            continue;
-        }
-        let seen = known.entry(operation.session).or_default();
-        let ending = operation.completed.as_ref().map(|it| &it.completion);
-        let written = operation.written();
-        match (event, &operation.function) {
-            (HistoryEvent::Invoke(_), function)
-                if written.is_some() || *function == Function::Delete =>
-            {
-                let mut based_on = seen.clone();
-                match written {
-                    Some(value) => drop(by_value.insert(value, writes.len())),
-                    None => *seen = vec![writes.len()],
-                }
-                if let Function::CompareAndSet {
-                    expected: Some(expected),
-                    ..
-                } = function
-                {
-                    based_on = by_value
-                        .get(expected)
-                        .into_iter()
-                        .copied()
-                        .filter(|it| *it < writes.len())
-                        .collect();
-                }
-                based_on.sort_unstable();
-                writes.push(Write {
-                    value: written.map(|it| it.to_string().into()),
-                    origin: format!(
-                        "{} at {}",
-                        operation.user,
-                        words::moment(operation.invoked_at)
-                    ),
-                    based_on,
-                    is_open: ending.is_none(),
-                });
-            }
-            (HistoryEvent::Complete(_), Function::Read) => {
-                if let Some(Completion::Ok(Some(read))) = ending {
-                    let values = read.as_list().unwrap_or(std::slice::from_ref(read));
-                    *seen = values
-                        .iter()
-                        .filter_map(|it| by_value.get(it).copied())
-                        .collect();
-                }
-            }
-            (HistoryEvent::Complete(_), _) if operation.is_ok() => {
-                if let Some(write) = written.and_then(|it| by_value.get(it)) {
-                    *seen = vec![*write];
-                }
-            }
-            _ => {}
-        }
-    }
-    writes
 }

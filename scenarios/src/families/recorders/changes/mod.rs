@@ -16,8 +16,8 @@ use seedbed_sim::{Instant, NodeId};
 use self::conflicts::Conflicts;
 use self::paths::Path;
 use crate::session::sections::recorder::{Observed, Recorder, RunState, Step};
-use crate::session::sections::versions::{self, WRITES_MAX, Write};
-use crate::session::sections::words;
+use crate::session::sections::writes::{WRITES_MAX, Write};
+use crate::session::sections::{versions, words};
 use crate::view::ProtocolSection;
 
 /// How many of the latest changes are followed to each replica.

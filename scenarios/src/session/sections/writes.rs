@@ -1,0 +1,129 @@
+//! The writes of a key, each with the earlier writes that it was based on.
+
+use std::collections::BTreeMap;
+
+use bytes::Bytes;
+
+use super::words;
+use crate::history::{Completion, Function, History, HistoryEvent, Place, SessionId, Value};
+use crate::view::{GraphNode, GraphView, TableCell};
+
+/// The most writes in the graph.
+pub(crate) const WRITES_MAX: usize = 12;
+
+/// How many of the history's latest events are searched for keys and writes, so that a frame costs the same in a long run.
+pub(super) const RECENT_EVENTS: u32 = 4_096;
+
+/// A write of a whole value, or a deletion.
+pub(crate) struct Write {
+    /// `None` for a deletion.
+    pub(crate) value: Option<Bytes>,
+    /// Who wrote it, and when.
+    pub(crate) origin: String,
+    /// The indexes of the earlier writes that it was based on.
+    pub(crate) based_on: Vec<usize>,
+    /// Whether its client is still waiting.
+    pub(crate) is_open: bool,
+}
+
+/// The graph of writes alone, in which those without a successor are current.
+pub(crate) fn bare_graph(writes: &[Write]) -> GraphView {
+    let node = |(index, write): (usize, &Write)| GraphNode {
+        label: match &write.value {
+            Some(value) => words::plain(value, 2 * words::VALUE_CHARS_MAX),
+            None => "(deleted)".to_owned(),
+        },
+        origin: write.origin.clone(),
+        status: TableCell::default(),
+        is_current: !writes.iter().any(|it| it.based_on.contains(&index)),
+        predecessors: write.based_on.clone(),
+    };
+    GraphView {
+        headings: ["value", "written by", "outcome"],
+        nodes: writes.iter().enumerate().map(node).collect(),
+    }
+}
+
+/// The latest writes of a key, each based on what its client had read or written.
+pub(crate) fn recent_writes(history: &History, key: &str) -> Vec<Write> {
+    let from = Place(history.end().0.saturating_sub(RECENT_EVENTS));
+    let mut writes = writes_in_history(history, key, from);
+    let dropped = writes
+        .drain(..writes.len().saturating_sub(WRITES_MAX))
+        .count();
+    for write in &mut writes {
+        write.based_on = write
+            .based_on
+            .iter()
+            .filter_map(|it| it.checked_sub(dropped))
+            .collect();
+    }
+    writes
+}
+
+/// The writes of a key from a place in a history on. Writes that were refused are left out.
+pub(crate) fn writes_in_history(history: &History, key: &str, from: Place) -> Vec<Write> {
+    let mut writes: Vec<Write> = Vec::new();
+    let mut by_value: BTreeMap<&Value, usize> = BTreeMap::new();
+    let mut known: BTreeMap<SessionId, Vec<usize>> = BTreeMap::new();
+    for event in (from.0..history.end().0).filter_map(|place| history.event(Place(place))) {
+        let (HistoryEvent::Invoke(id) | HistoryEvent::Complete(id)) = event;
+        let operation = history.operation(id);
+        if &*operation.key != key || operation.is_fail() {
+            continue;
+        }
+        let seen = known.entry(operation.session).or_default();
+        let ending = operation.completed.as_ref().map(|it| &it.completion);
+        let written = operation.written();
+        match (event, &operation.function) {
+            (HistoryEvent::Invoke(_), function)
+                if written.is_some() || *function == Function::Delete =>
+            {
+                let mut based_on = seen.clone();
+                match written {
+                    Some(value) => drop(by_value.insert(value, writes.len())),
+                    None => *seen = vec![writes.len()],
+                }
+                if let Function::CompareAndSet {
+                    expected: Some(expected),
+                    ..
+                } = function
+                {
+                    based_on = by_value
+                        .get(expected)
+                        .into_iter()
+                        .copied()
+                        .filter(|it| *it < writes.len())
+                        .collect();
+                }
+                based_on.sort_unstable();
+                writes.push(Write {
+                    value: written.map(|it| it.to_string().into()),
+                    origin: format!(
+                        "{} at {}",
+                        operation.user,
+                        words::moment(operation.invoked_at)
+                    ),
+                    based_on,
+                    is_open: ending.is_none(),
+                });
+            }
+            (HistoryEvent::Complete(_), Function::Read) => {
+                if let Some(Completion::Ok(Some(read))) = ending {
+                    let values = read.as_list().unwrap_or(std::slice::from_ref(read));
+                    *seen = values
+                        .iter()
+                        .filter_map(|it| by_value.get(it).copied())
+                        .collect();
+                }
+            }
+            (HistoryEvent::Complete(_), _) if operation.is_ok() => {
+                if let Some(write) = written.and_then(|it| by_value.get(it)) {
+                    *seen = vec![*write];
+                }
+            }
+            _ => {}
+        }
+    }
+    writes
+}
