@@ -1,16 +1,37 @@
 //! Tables as lines of text.
 //!
-//! A table that is too wide first loses its optional columns. Its cells then wrap, in the columns where that adds the fewest lines. If even
-//! single words do not fit side by side, each row becomes a paragraph.
+//! A table that is too wide first loses its optional columns. Its cells then wrap, in the columns where that adds the fewest lines. If whole
+//! words do not fit side by side, long ones are broken and the columns move closer together. If even that is not enough, each row becomes a paragraph.
 
 use super::table::{ColumnStyle, TableCell, TableColumn, TableLines, TableRow, TableView, Tone};
 use crate::visible;
 
-/// Spaces between columns.
-const GAP: usize = 2;
+/// The spacings that are tried in turn.
+const SPACINGS: [Spacing; 3] = [
+    Spacing {
+        gap: 2,
+        word_max: 16,
+    },
+    Spacing {
+        gap: 2,
+        word_max: 9,
+    },
+    Spacing {
+        gap: 1,
+        word_max: 9,
+    },
+];
 
-/// A longer word is cut into pieces rather than widening its column.
-const WORD_WIDTH_MAX: usize = 16;
+/// The indentation of a paragraph's later lines.
+const INDENT: usize = 2;
+
+#[derive(Clone, Copy)]
+struct Spacing {
+    /// Spaces between columns.
+    gap: usize,
+    /// A longer word is broken rather than widening its column.
+    word_max: usize,
+}
 
 /// Gives the width of a text in columns.
 type Measure<'a> = &'a dyn Fn(&str) -> usize;
@@ -47,6 +68,7 @@ impl TableView {
 /// The words of each cell, column by column. The first cell of a column is its heading.
 struct Grid<'a> {
     columns: Vec<GridColumn>,
+    spacing: Spacing,
     measure: Measure<'a>,
 }
 
@@ -82,13 +104,14 @@ impl<'a> Grid<'a> {
         };
         Self {
             columns: columns.iter().enumerate().map(column).collect(),
+            spacing: SPACINGS[0],
             measure,
         }
     }
 
     fn width(&self) -> usize {
-        let widths = self.columns.iter().map(|it| it.width + GAP);
-        widths.sum::<usize>().saturating_sub(GAP)
+        let widths = self.columns.iter().map(|it| it.width + self.spacing.gap);
+        widths.sum::<usize>().saturating_sub(self.spacing.gap)
     }
 
     fn row_count(&self) -> usize {
@@ -104,21 +127,30 @@ impl<'a> Grid<'a> {
         {
             self.columns.remove(last);
         }
+        let fits = |spacing: &Spacing| {
+            let widths = self
+                .columns
+                .iter()
+                .map(|it| it.width_min(*spacing) + spacing.gap);
+            widths.sum::<usize>() <= width + spacing.gap
+        };
+        let Some(spacing) = SPACINGS.into_iter().find(fits) else {
+            return self.paragraphs(width);
+        };
+        self.spacing = spacing;
         for column in &mut self.columns {
-            column.width = column.width.min(width).max(column.width_min());
+            column.width = column.width.min(width);
         }
         while self.width() > width {
-            if !self.narrow() {
-                return self.paragraphs(width);
-            }
+            self.narrow();
         }
         (0..self.row_count())
             .flat_map(|row| self.row_lines(row))
             .collect()
     }
 
-    /// Narrows the column that can best afford it; `false` if none can.
-    fn narrow(&mut self) -> bool {
+    /// Narrows the column that can best afford it.
+    fn narrow(&mut self) {
         let heights: Vec<usize> = (0..self.row_count())
             .map(|row| {
                 let heights = self.columns.iter().map(|it| it.height(row, it.width));
@@ -130,12 +162,12 @@ impl<'a> Grid<'a> {
             rows.map(|(row, height)| column.height(row, column.width - 1).saturating_sub(*height))
                 .sum()
         };
-        let narrowest = self
+        let best = self
             .columns
             .iter_mut()
-            .filter(|it| it.width > it.width_min())
+            .filter(|it| it.width > it.width_min(self.spacing))
             .min_by_key(|it| (added_lines(it), std::cmp::Reverse(it.width)));
-        narrowest.map(|it| it.width -= 1).is_some()
+        best.expect("the least widths fit").width -= 1;
     }
 
     fn row_lines(&self, row: usize) -> Vec<Vec<TableCell>> {
@@ -161,7 +193,7 @@ impl<'a> Grid<'a> {
                     _ => line,
                 };
                 let text = wrapped[index].get(line).map_or("", String::as_str);
-                let gap = if index == 0 { 0 } else { GAP };
+                let gap = if index == 0 { 0 } else { self.spacing.gap };
                 let padding = " ".repeat(column.width.saturating_sub((self.measure)(text)));
                 let text = match column.style {
                     ColumnStyle::Number => format!("{:gap$}{padding}{text}", ""),
@@ -195,9 +227,9 @@ impl<'a> Grid<'a> {
             if let Some((last, _)) = words.last_mut() {
                 last.pop();
             }
-            let wrapped = wrap(&words, width.saturating_sub(GAP).max(1), self.measure);
+            let wrapped = wrap(&words, width.saturating_sub(INDENT).max(1), self.measure);
             for (index, line) in wrapped.into_iter().enumerate() {
-                let indent = if index == 0 { 0 } else { GAP };
+                let indent = if index == 0 { 0 } else { INDENT };
                 let text = format!("{:indent$}{line}", "");
                 lines.push(vec![TableCell::new(text, Tone::Plain)]);
             }
@@ -207,10 +239,10 @@ impl<'a> Grid<'a> {
 }
 
 impl GridColumn {
-    fn width_min(&self) -> usize {
+    fn width_min(&self, spacing: Spacing) -> usize {
         let longest = self.cells.iter().map(GridCell::longest_word).max();
         match self.style {
-            ColumnStyle::Text | ColumnStyle::Optional => longest.unwrap_or(0).min(WORD_WIDTH_MAX),
+            ColumnStyle::Text | ColumnStyle::Optional => longest.unwrap_or(0).min(spacing.word_max),
             ColumnStyle::Number | ColumnStyle::Drawing => longest.unwrap_or(0),
         }
     }
@@ -287,16 +319,22 @@ fn wrap(words: &[(String, usize)], width: usize, measure: Measure<'_>) -> Vec<St
             }
             _ => used = *word_width,
         }
-        let mut piece = String::new();
-        for character in word.chars() {
-            piece.push(character);
-            if *word_width > width && measure(&piece) > width && piece.len() > character.len_utf8()
-            {
-                piece.pop();
-                lines.push(std::mem::replace(&mut piece, character.to_string()));
-            }
+        let mut rest = word.as_str();
+        while measure(rest) > width {
+            let ends = rest.char_indices().skip(1).map(|it| it.0);
+            let fitting: Vec<usize> = ends
+                .take_while(|end| measure(&rest[..*end]) <= width)
+                .collect();
+            let after_break = fitting
+                .iter()
+                .rfind(|end| rest[..**end].ends_with([' ', '-', '/']));
+            let Some(&end) = after_break.or(fitting.last()) else {
+                break;
+            };
+            lines.push(rest[..end].trim_end().to_owned());
+            rest = &rest[end..];
         }
-        lines.push(piece);
+        lines.push(rest.to_owned());
     }
     lines
 }
@@ -356,11 +394,12 @@ mod tests {
             ]
         );
         assert_eq!(
-            text(&table, 26, 99),
+            text(&table, 22, 99),
             [
                 "at: 5 ms; operation:",
-                "  read x; replica: ✓ old,",
-                "  stale → repaired"
+                "  read x; replica:",
+                "  ✓ old, stale",
+                "  → repaired"
             ]
         );
     }

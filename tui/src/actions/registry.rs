@@ -19,7 +19,7 @@ const BROWSING: &[C] = &[C::Lab, C::Catalog, C::Page, C::Branches, C::Sweep];
 pub const REGISTRY: &[Spec] = &[
     // Time and anomalies.
     spec(A::Time(T::PlayPause), LAB, &[K::Char(' ')], "Play or pause", "start or stop virtual time", Some("play")),
-    spec(A::Time(T::NextAnomaly), LAB, &[K::Char('n')], "Next anomaly", "go to the next anomaly or, if there is none, stale answer, repair or conflict", Some("anomaly")),
+    spec(A::Time(T::NextAnomaly), LAB, &[K::Char('n')], "Next anomaly", "go to the next anomaly, or else stale answer or repair", Some("anomaly")),
     spec(A::Time(T::PreviousAnomaly), LAB, &[K::Char('N')], "Previous anomaly", "go back to the previous anomaly", None),
     spec(A::Why, LAB, &[K::Char('w')], "Why", "explain what caused the selected anomaly", Some("why")),
     spec(A::Event, LAB, &[K::Char('E')], "Causes and effects", "follow the selected or latest event back and forward", None),

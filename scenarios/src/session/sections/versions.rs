@@ -257,7 +257,7 @@ fn graph(
     (writes.len() > 1).then(|| ProtocolSection {
         notes: vec![
             "● stored, ○ no longer stored".to_owned(),
-            "a line leads down to each write that was based on it".to_owned(),
+            "lines lead down to later writes".to_owned(),
         ],
         is_history: true,
         is_reported: siblings > 1,
