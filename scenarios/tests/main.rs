@@ -16,6 +16,7 @@ mod quorum_operations;
 mod quorums;
 mod runs;
 mod same_text;
+mod sections;
 mod spelling;
 mod storage;
 mod suggestions;

@@ -238,7 +238,7 @@ fn opening_an_operation_shows_its_whole_request_and_outcome() {
         .shows("request  execute SELECT * FROM orders")
         .shows("a table");
     Driven::new("leaders/calendar", SMALL)
-        .type_keys("n")
+        .type_keys("n3")
         .shows(" of 1 d 6 h")
         .shows("✓ Tuesday");
 }

@@ -29,7 +29,7 @@ fn without_an_anomaly_n_stops_at_stale_answers_repairs_and_missed_quorums() {
     driven
         .type_keys("n")
         .shows("stale answer: replica-3 answered");
-    driven.shows("replica \"me-ol").hides("→ repaired");
+    driven.shows("│  \"me-old.jpg\"  │").hides("→ repaired");
     driven
         .type_keys("n")
         .shows("repair: replica-3 received")

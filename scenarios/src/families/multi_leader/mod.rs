@@ -16,6 +16,7 @@ use seedbed_sim::{NodeId, Span};
 
 use self::extended::Extended;
 use super::extended::Extension;
+use super::recorders::ChangeLog;
 use super::unused::UnusedSettings;
 use super::wiring::{MESH_MAX, Wiring};
 use super::{Ability, Family, Protocol, declared};
@@ -25,6 +26,7 @@ use crate::file::reader::{Table, Value};
 use crate::file::write::{inline, text};
 use crate::history::SetMerge;
 use crate::session::host::Hosted;
+use crate::session::sections::recorder::Recorder;
 use crate::view::ClusterShape;
 
 pub(super) use seedbed_protocols::replication::multi_leader::Node;
@@ -399,6 +401,10 @@ impl Hosted for Node {
 
     fn milestone(note: &Note, name: &dyn Fn(NodeId) -> String) -> Option<String> {
         crate::families::milestones::of_multi_leader(note, name)
+    }
+
+    fn recorder() -> Option<Box<dyn Recorder<Self>>> {
+        Some(Box::new(ChangeLog::default()))
     }
 
     fn tell(note: &Note, names: &[String]) -> String {
