@@ -39,13 +39,21 @@ pub(super) fn of_single_leader(note: &single_leader::Note, name: Name<'_>) -> Op
         Note::LostSlot { follower } => {
             format!("drops log entries that {} still needs", name(follower))
         }
+        Note::MakesCopy {
+            follower, parts: 0, ..
+        } => {
+            format!(
+                "begins to send a full copy of its data to {}",
+                name(follower)
+            )
+        }
         Note::TookCopy { at } => format!("installs a full copy of the data, as of entry {at}"),
         Note::LetReadWait { client, position } => format!(
             "makes {}'s read wait until it has applied entry {position}",
             name(client)
         ),
         Note::CancelledRead { client } => format!(
-            "cancels {}'s long read, which blocks replication",
+            "aborts the long read by {}, which blocks replication",
             name(client)
         ),
         Note::MovedOn { from } => format!("gives up on {} and reads elsewhere", name(from)),
@@ -110,7 +118,7 @@ pub(super) fn of_leaderless(note: &leaderless::Note, name: Name<'_>) -> Option<S
     use leaderless::Note;
     Some(match note {
         Note::Repaired { replica, key } => format!(
-            "sends the newest {} to {} (read repair)",
+            "updates the stale copy of {} on {} (read repair)",
             text(key),
             name(*replica)
         ),

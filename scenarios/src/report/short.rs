@@ -86,7 +86,7 @@ fn what_happened(out: &mut Page, report: &NarratedReport) {
         out.line("");
     }
     for anomaly in &anomalies {
-        text::story(out, anomaly[0], &excerpt.repeated_times(anomaly[0]));
+        text::story(out, anomaly[0], |line| !excerpt.repeats(anomaly[0], line));
         for other in &anomaly[1..] {
             out.paragraph("  ", &also_violated(anomaly[0], other));
         }

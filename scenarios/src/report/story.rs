@@ -6,7 +6,7 @@ use seedbed_sim::Instant;
 use serde::Serialize;
 
 use super::page::Page;
-use super::text::{list, nanos, plural, width};
+use super::text::{list, nanos, plural, split_time, width};
 use super::{NarratedReport, VerdictReport};
 use crate::history::Operation;
 
@@ -133,21 +133,33 @@ impl<'a> Excerpt<'a> {
         }
     }
 
-    /// The times of those lines in a violation's own story that this excerpt already shows. Operations count only if the
-    /// excerpt has all of the proof's, so that a proof is never split between two places.
-    pub(super) fn repeated_times(&self, verdict: &VerdictReport) -> Vec<String> {
-        let operations: Option<Vec<&StoryLine>> = verdict
+    /// Whether a line of a violation's own story says what this excerpt or the violation's summary already does. The proof's
+    /// operations count only if the excerpt has them all, so that a proof is never split between two places.
+    pub(super) fn repeats(&self, verdict: &VerdictReport, line: &str) -> bool {
+        let Some((time, text)) = split_time(line) else {
+            // A remark such as `("a" was written by ann at 10.000 ms.)`.
+            return line.starts_with('(')
+                && self.shown().any(|it| {
+                    matches!(it.source, Source::Operation { .. })
+                        && line.ends_with(&format!(" at {}.)", it.at()))
+                });
+        };
+        let proof: Option<Vec<&StoryLine>> = verdict
             .witness
             .iter()
             .map(|operation| {
                 let invoked_event = operation.invoked_event;
                 self.shown()
-                    .find(|line| line.source == Source::Operation { invoked_event })
+                    .find(|it| it.source == Source::Operation { invoked_event })
             })
             .collect();
-        let faults = self.shown().filter(|line| line.source == Source::Fault);
-        let lines = operations.into_iter().flatten().chain(faults);
-        lines.map(|line| line.at().to_string()).collect()
+        let faults = self.shown().filter(|it| it.source == Source::Fault);
+        let is_fault = text.starts_with("fault");
+        let mut candidates = proof
+            .into_iter()
+            .flatten()
+            .chain(faults.filter(|_| is_fault));
+        text == verdict.summary || candidates.any(|it| it.at().to_string() == time.trim())
     }
 
     fn shown(&self) -> impl Iterator<Item = &'a StoryLine> {

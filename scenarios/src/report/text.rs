@@ -52,7 +52,7 @@ pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&Ch
     verdicts(&mut out, report);
     for verdict in report.verdicts.iter().filter(|v| !v.story.is_empty()) {
         out.line("");
-        story(&mut out, verdict, &[]);
+        story(&mut out, verdict, |_| true);
     }
     cause(&mut out, report);
     latencies(&mut out, report);
@@ -186,12 +186,11 @@ pub(super) fn verdicts(out: &mut Page, report: &Report) {
     }
 }
 
-/// The story of a violation, without its lines at the `omitted_times`.
-pub(super) fn story(out: &mut Page, verdict: &VerdictReport, omitted_times: &[String]) {
+/// The story of a violation, with the lines that `is_shown` selects.
+pub(super) fn story(out: &mut Page, verdict: &VerdictReport, is_shown: impl Fn(&str) -> bool) {
     out.paragraph("", &format!("{}: {}.", verdict.check, verdict.summary));
-    for text in &verdict.story {
+    for text in verdict.story.iter().filter(|it| is_shown(it)) {
         match split_time(text) {
-            Some((time, _)) if omitted_times.iter().any(|it| it == time.trim()) => {}
             // The text hangs beside its time, so that the times form a column.
             Some((time, rest)) => out.paragraph(&format!("  {time}  "), rest),
             None => out.paragraph("  ", text),
@@ -224,7 +223,7 @@ fn judgement(verdict: &VerdictReport) -> String {
 }
 
 /// The time with which a line of a violation's story begins, and the rest of the line.
-fn split_time(line: &str) -> Option<(&str, &str)> {
+pub(super) fn split_time(line: &str) -> Option<(&str, &str)> {
     let start = line.len() - line.trim_start().len();
     let end = start + line[start..].find("  ")?;
     let is_time = line[start..end]
@@ -446,13 +445,17 @@ pub(crate) fn paragraph_within(out: &mut String, columns: usize, first: &str, te
     line(out, &current);
 }
 
-/// The words of a text. A time and its unit count as one, so that no line break separates them.
+/// The words of a text. A time and its unit count as one, as does `value 29`, so that no line break separates them.
 fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for word in text.split_whitespace() {
         let is_unit = is_time_unit(word.trim_end_matches(['.', ',', ';', ':', ')']));
+        let is_number = word.starts_with(|c: char| c.is_ascii_digit());
         match words.last_mut() {
-            Some(last) if is_unit && last.ends_with(|c: char| c.is_ascii_digit()) => {
+            Some(last)
+                if (is_unit && last.ends_with(|c: char| c.is_ascii_digit()))
+                    || (is_number && last == "value") =>
+            {
                 last.push(' ');
                 last.push_str(word);
             }

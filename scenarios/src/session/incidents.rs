@@ -12,11 +12,11 @@ use super::Session;
 use super::evidence::{
     CounterHistory, KeyHistory, Recording, Succession, includes, missed_sum, missed_update, shows,
 };
-use crate::checkers::Terms;
 use crate::checkers::story::{object, the_update};
+use crate::checkers::{self, CatalogEntry, Terms};
 use crate::file::model::Scenario;
-use crate::history::{Function, Operation, Value};
-use crate::measures::{self, Outage};
+use crate::history::{Function, History, Operation, Value};
+use crate::measures::{self, Access, Outage};
 use crate::report::roles::label_when_deposed;
 use crate::trace::{TraceEvent, What};
 use crate::view::{AnomalyView, IncidentKind, IncidentView};
@@ -56,6 +56,17 @@ pub(super) fn incidents_of(run: &Recording<'_>) -> Vec<Arc<IncidentView>> {
 /// The name of a checker, given a guarantee's label with its terms.
 pub(crate) fn checker_name(guarantee: &str) -> &str {
     guarantee.split(' ').next().unwrap_or(guarantee)
+}
+
+/// The outages that count for a guarantee of availability, each with the operations that it affects; `None` means all.
+pub(crate) fn outages_for(history: &History, guarantee: &str) -> Vec<(Outage, Option<Access>)> {
+    match checkers::find(checker_name(guarantee)).and_then(CatalogEntry::restriction) {
+        Some((_, access)) => measures::outages_of(history, access)
+            .into_iter()
+            .map(|outage| (outage, Some(access)))
+            .collect(),
+        None => measures::all_outages(history),
+    }
 }
 
 impl Collector<'_> {
@@ -137,13 +148,17 @@ impl Collector<'_> {
                 continue;
             };
             let label = expectation.terms.label(expectation.check);
-            for outage in measures::outages(&run.history) {
+            for (outage, access) in outages_for(&run.history, &label) {
                 if outage.length() > limit
-                    && let Some(moment) = outage_start(run, outage)
+                    && let Some(moment) = outage_start(run, outage, access)
                 {
                     let incident = self.add(
                         moment,
-                        &format!("no request was served for {}", outage.length()),
+                        &format!(
+                            "no {} was served for {}",
+                            access.map_or("request", Access::noun),
+                            outage.length()
+                        ),
                     );
                     if !incident.guarantees.contains(&label) {
                         incident.guarantees.push(label.clone());
@@ -198,10 +213,10 @@ fn locate<'a>(run: &'a Recording<'_>, finding: &AnomalyView) -> Moment<'a> {
             at(IncidentKind::Divergence, key.and_then(|it| it.parting(run)))
         }
         ("liveness", _) => at(IncidentKind::NoRecovery, Some(failed_recovery(run))),
-        ("availability", _) => measures::outages(&run.history)
-            .iter()
-            .find(|it| it.to == finding.at)
-            .and_then(|it| outage_start(run, *it))
+        (check, _) if check.starts_with("availability") => outages_for(&run.history, check)
+            .into_iter()
+            .find(|(outage, _)| outage.to == finding.at)
+            .and_then(|(outage, access)| outage_start(run, outage, access))
             .or_else(|| Some(unserved(run, witness().min_by_key(|it| it.id)?)))
             .unwrap_or_else(|| at_reply(IncidentKind::Outage)),
         (check @ ("durability" | "no-duplicated-effect"), Some(last)) => {
@@ -423,9 +438,18 @@ fn sibling_excess(run: &Recording<'_>, key: &str, limit: u64) -> Option<TraceEve
     )
 }
 
-fn outage_start<'a>(run: &'a Recording<'_>, outage: Outage) -> Option<Moment<'a>> {
+fn outage_start<'a>(
+    run: &'a Recording<'_>,
+    outage: Outage,
+    access: Option<Access>,
+) -> Option<Moment<'a>> {
     let Outage { from, to } = outage;
-    let requests = || run.history.operations().filter(|it| it.intended_at <= to);
+    let is_affected = |it: &Operation| access.is_none_or(|access| access.includes(it));
+    let requests = || {
+        run.history
+            .operations()
+            .filter(|it| is_affected(it) && it.intended_at <= to)
+    };
     // If no request failed, one was answered only after the outage.
     let first = requests()
         .find(|it| !it.is_ok() && run.reply(it).at >= from)
@@ -441,7 +465,7 @@ fn outage_start<'a>(run: &'a Recording<'_>, outage: Outage) -> Option<Moment<'a>
         let next = run
             .history
             .operations()
-            .find(|it| !it.is_ok() && it.invoked_at >= from);
+            .find(|it| is_affected(it) && !it.is_ok() && it.invoked_at >= from);
         moment = match next.filter(|it| it.invoked_by < own.event) {
             Some(next) => unserved(run, next),
             None => Moment {

@@ -53,7 +53,7 @@ use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Seed, T
 
 pub(crate) use self::driver::first_key;
 use self::host::Hosted;
-pub(crate) use self::incidents::checker_name;
+pub(crate) use self::incidents::{checker_name, outages_for};
 pub use self::labels::NodeLabels;
 use crate::bounds::{MeasureEntry, Subject};
 use crate::families::{External, OnNodes, Planted};

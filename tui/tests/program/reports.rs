@@ -215,6 +215,12 @@ fn writes_that_are_only_late_count_when_the_check_is_about_writes() {
             "met availability-of-writes (outage 200 ms) is violated",
         ],
     );
+    bench.prints("shrink my.toml --keep availability-of-writes --out small.toml");
+    says(
+        &bench.get("small.toml"),
+        &["check = \"availability\" operation = \"write\""],
+    );
+    says(&bench.prints("run small.toml"), &["no write was served"]);
     bench.put(
         "my.toml",
         &scenario.replace("operation = \"write\"", "operation = \"delete\""),

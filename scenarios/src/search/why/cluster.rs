@@ -6,8 +6,8 @@ use super::narrative::{Narrative, elapsed, time};
 use super::propagation::{Propagation, is_clock_fault};
 use crate::checkers::story::{quote_or_nothing, the_update};
 use crate::history::without_padding;
-use crate::measures::outages;
 use crate::session::evidence::{KeyHistory, Succession, shows};
+use crate::session::outages_for;
 use crate::trace::{TraceEvent, What};
 
 impl Narrative<'_> {
@@ -158,18 +158,21 @@ impl Narrative<'_> {
         self.step_invocation(request);
         self.step_reply(request);
         let reply = run.reply(request);
+        let mut guarantees = self.incident.guarantees.iter();
+        let guarantee = guarantees.find(|it| it.starts_with("availability"));
+        let (outage, access) = outages_for(&run.history, guarantee.map_or("", String::as_str))
+            .into_iter()
+            .find(|(outage, _)| outage.to > self.incident.at)
+            .unzip();
         let served = run
             .history
             .operations()
-            .filter(|it| it.is_ok())
+            .filter(|it| it.is_ok() && access.flatten().is_none_or(|access| access.includes(it)))
             .map(|it| run.reply(it))
             .filter(|it| it.at > self.incident.at)
             .min_by_key(|it| it.event);
         if let Some(served) = served {
             let mut text = format!("{} is served", self.name(served.node));
-            let outage = outages(&run.history)
-                .into_iter()
-                .find(|it| it.to > self.incident.at);
             if let Some(outage) =
                 outage.filter(|it| served.at.since(it.to).saturating_mul(10) > it.length())
             {
