@@ -379,6 +379,12 @@ fn with_client_timestamps_the_clock_of_the_client_decides() {
 }
 
 #[test]
+fn blocking_read_repair_does_not_save_a_write_with_an_early_timestamp() {
+    let text = with(text("quorum/clock-skew"), &["read_repair=blocking"]);
+    assert_eq!(last_read(&text).as_deref(), Some("first"));
+}
+
+#[test]
 fn a_level_above_n_is_an_error_at_its_place() {
     let get = |level| format!("at = '1s', do = 'get', key = 'k', level = {level}");
     let load = "load = [{ name = 'l', kind = 'closed', level = 4 }]";
