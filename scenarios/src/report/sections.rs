@@ -98,7 +98,7 @@ fn table(out: &mut Page, section: &ProtocolSection, view: &TableView, lines_max:
     for pieces in &table.lines {
         out.line(&pieces.iter().map(|it| &*it.text).collect::<String>());
     }
-    let mut notes = section.notes.clone();
+    let mut notes = section.footnotes(table.lines.iter().flatten());
     if table.omitted_rows > 0 {
         notes.push(format!(
             "--details shows {}",

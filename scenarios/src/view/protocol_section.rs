@@ -5,7 +5,7 @@
 
 use seedbed_sim::{EventId, Instant};
 
-use super::{GraphView, SectionView, TableView};
+use super::{GraphView, SectionView, TableCell, TableView};
 
 /// Something that only some families of protocols have, such as quorums, conflicts or a ring.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -17,7 +17,9 @@ pub struct ProtocolSection {
     pub summary: String,
     /// Its contents.
     pub kind: SectionKind,
-    /// The meaning of each mark that the contents use, and what they leave out.
+    /// The marks that the contents may use, each with its meaning.
+    pub legend: &'static [(&'static str, &'static str)],
+    /// Remarks, such as what the contents leave out.
     pub notes: Vec<String>,
     /// Whether it lists events of the run, rather than the state at one moment.
     pub is_history: bool,
@@ -58,10 +60,26 @@ impl ProtocolSection {
             title: title.into(),
             summary: summary.into(),
             kind,
+            legend: &[],
             notes: Vec::new(),
             is_history: false,
             is_reported: false,
         }
+    }
+
+    /// The meanings of the marks that occur in `shown`, and then the notes.
+    pub fn footnotes<'a>(&self, shown: impl Iterator<Item = &'a TableCell> + Clone) -> Vec<String> {
+        let is_shown = |mark: &str| shown.clone().any(|it| it.text.contains(mark));
+        let legend = self.legend.iter().filter(|it| is_shown(it.0));
+        let legend = legend.map(|(mark, meaning)| {
+            let colon = if mark.ends_with(char::is_alphabetic) {
+                ":"
+            } else {
+                ""
+            };
+            format!("{mark}{colon} {meaning}")
+        });
+        legend.chain(self.notes.iter().cloned()).collect()
     }
 
     /// The contents as a table for text; `None` for a chart.

@@ -119,4 +119,9 @@ impl TableView {
     pub fn new(columns: Vec<TableColumn>, rows: Vec<TableRow>) -> Self {
         Self { columns, rows }
     }
+
+    /// All cells, row by row.
+    pub fn cells(&self) -> impl Iterator<Item = &TableCell> + Clone {
+        self.rows.iter().flat_map(|it| &it.cells)
+    }
 }

@@ -6,7 +6,8 @@
 use ratatui::layout::Rect;
 use ratatui::text::{Line, Span};
 use seedbed_scenarios::view::{
-    Columns, PlacesView, ProtocolSection, RowView, SectionKind, SectionView, TableCell, Tone,
+    Columns, PlacesView, ProtocolSection, RowView, SectionKind, SectionView, TableCell, TableLines,
+    Tone,
 };
 
 use super::boxes::{self, Label};
@@ -99,8 +100,15 @@ fn draw_cut(
     canvas: &mut Canvas<'_>,
 ) {
     let (width, room) = (usize::from(area.width), usize::from(area.height));
-    let (mut lines, omitted_rows) = table_lines(model, section, width, room);
-    let notes = note_lines(model, section, width);
+    let table = lay_out(section, width, room);
+    let (omitted_rows, footnotes) = (
+        table.omitted_rows,
+        section.footnotes(table.lines.iter().flatten()),
+    );
+    let (mut lines, notes) = (
+        table_lines(model, table),
+        note_lines(model, &footnotes, width),
+    );
     if omitted_rows == 0 && lines.len() + notes.len() <= room {
         lines.extend(notes);
         for next in in_order(lab).skip(1) {
@@ -114,7 +122,7 @@ fn draw_cut(
         let omitted = (omitted_rows > 0)
             .then(|| format!("↑ {}", text::counted(omitted_rows, "more row", "more rows")));
         let mut footer = String::new();
-        for part in omitted.iter().chain(&section.notes) {
+        for part in omitted.iter().chain(&footnotes) {
             if text::width(&footer) + text::width(part) + 3 <= width {
                 footer += &format!("{} {part} ", if footer.is_empty() { "" } else { "·" });
             }
@@ -155,21 +163,27 @@ fn titled_lines(model: &Model, section: &ProtocolSection, width: usize) -> Vec<L
 }
 
 fn section_lines(model: &Model, section: &ProtocolSection, width: usize) -> Vec<Line<'static>> {
+    let table = lay_out(section, width, usize::MAX);
+    let notes = note_lines(
+        model,
+        &section.footnotes(table.lines.iter().flatten()),
+        width,
+    );
     let mut lines = match &section.kind {
         SectionKind::Chart(chart) => chart_lines(model, chart, width),
-        _ => table_lines(model, section, width, usize::MAX).0,
+        _ => table_lines(model, table),
     };
-    lines.extend(note_lines(model, section, width));
+    lines.extend(notes);
     lines
 }
 
-/// A table or a graph in at most `lines_max` lines, and how many of its rows are left out.
-fn table_lines(
-    model: &Model,
-    section: &ProtocolSection,
-    width: usize,
-    lines_max: usize,
-) -> (Vec<Line<'static>>, usize) {
+/// A table or a graph in at most `lines_max` lines. A chart gives none.
+fn lay_out(section: &ProtocolSection, width: usize, lines_max: usize) -> TableLines {
+    let table = section.to_table().unwrap_or_default();
+    table.lines(width, lines_max, &text::width)
+}
+
+fn table_lines(model: &Model, table: TableLines) -> Vec<Line<'static>> {
     let tint = |tone| match tone {
         Tone::Quiet => Tint::Dim,
         Tone::Good => Tint::Good,
@@ -177,21 +191,16 @@ fn table_lines(
         Tone::Bad => Tint::Bad,
         _ => Tint::Plain,
     };
-    let table = section.to_table().unwrap_or_default();
-    let table = table.lines(width, lines_max, &text::width);
     let line = |pieces: Vec<TableCell>| {
         model
             .theme
             .line(pieces.into_iter().map(|it| (it.text, tint(it.tone))))
     };
-    (
-        table.lines.into_iter().map(line).collect(),
-        table.omitted_rows,
-    )
+    table.lines.into_iter().map(line).collect()
 }
 
-fn note_lines(model: &Model, section: &ProtocolSection, width: usize) -> Vec<Line<'static>> {
-    let lines = text::wrap(&section.notes.join(" · "), width).into_iter();
+fn note_lines(model: &Model, notes: &[String], width: usize) -> Vec<Line<'static>> {
+    let lines = text::wrap(&notes.join(" · "), width).into_iter();
     lines
         .map(|it| model.theme.line([(it, Tint::Dim)]))
         .collect()

@@ -50,8 +50,9 @@ pub(super) fn draw(canvas: &mut Canvas, section: &ProtocolSection, top: f64) -> 
         SectionKind::Graph(graph) => return graph::draw(canvas, graph, y + LINE),
         SectionKind::Chart(chart) => chart::draw(canvas, chart, y),
     };
-    if !section.notes.is_empty() {
-        for line in wrap(&section.notes.join(" · "), TEXT_SIZE, WIDE - 2.0 * MARGIN) {
+    let footnotes = section.footnotes(section.to_table().unwrap_or_default().cells());
+    if !footnotes.is_empty() {
+        for line in wrap(&footnotes.join(" · "), TEXT_SIZE, WIDE - 2.0 * MARGIN) {
             canvas.text("quiet small", at(MARGIN, y), Anchor::Start, &line);
             y += LINE;
         }

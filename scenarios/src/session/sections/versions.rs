@@ -99,20 +99,6 @@ fn table(keys: &[Bytes], owners: &[Vec<NodeId>], holdings: &[Holdings<'_>]) -> P
         .map(|index| row(&keys[index], index, &owners[index], holdings))
         .collect();
     let differing = rows.iter().filter(|it| it.is_notable).count() as u64;
-    let shows = |mark: &str| {
-        rows.iter()
-            .flat_map(|it| &it.cells[1..])
-            .any(|it| it.text.starts_with(mark))
-    };
-    let notes = [
-        ("≠", "≠ differs from other replicas of the key"),
-        ("–", "– not a replica of the key"),
-    ];
-    let notes = notes
-        .iter()
-        .filter(|it| shows(it.0))
-        .map(|it| it.1.to_owned())
-        .collect();
     let summary = match differing {
         0 => "what each replica stores · no differences".to_owned(),
         _ => format!(
@@ -121,7 +107,10 @@ fn table(keys: &[Bytes], owners: &[Vec<NodeId>], holdings: &[Holdings<'_>]) -> P
         ),
     };
     ProtocolSection {
-        notes,
+        legend: &[
+            ("≠", "differs from other replicas of the key"),
+            ("–", "not a replica of the key"),
+        ],
         ..ProtocolSection::new(
             "Versions",
             summary,
@@ -255,9 +244,10 @@ fn graph(
     summary.extend((siblings > 1).then(|| format!("{siblings} remain as siblings")));
     let title = format!("Writes of {}", words::plain(key, words::VALUE_CHARS_MAX));
     (writes.len() > 1).then(|| ProtocolSection {
-        notes: vec![
-            "● stored, ○ no longer stored".to_owned(),
-            "lines lead down to later writes".to_owned(),
+        legend: &[
+            ("●", "stored"),
+            ("○", "no longer stored"),
+            ("│", "leads to a write based on it"),
         ],
         is_history: true,
         is_reported: siblings > 1,

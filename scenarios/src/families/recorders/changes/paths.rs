@@ -169,19 +169,15 @@ pub(super) fn section(
         }
     };
     let table = TableView::new(all_columns, paths.iter().map(row).collect());
-    let mut notes = vec!["✓ applied, this long after the write".to_owned()];
-    if table
-        .rows
-        .iter()
-        .flat_map(|it| &it.cells)
-        .any(|it| it.text.contains("held back"))
-    {
-        notes.push("held back: waits for an earlier change".to_owned());
-    }
+    let mut notes = Vec::new();
     if let hidden @ 1.. = total - paths.len() as u64 {
         notes.push(format!("not shown: {}", plural(hidden, "earlier write")));
     }
     ProtocolSection {
+        legend: &[
+            ("✓", "applied, this long after the write"),
+            ("held back", "waits for an earlier change"),
+        ],
         notes,
         is_history: true,
         ..ProtocolSection::new(

@@ -23,6 +23,14 @@ use crate::view::{
 /// In a long run, the table shows this many of the latest requests beside the notable ones.
 const LATEST_SHOWN: usize = 3;
 
+const LEGEND: &[(&str, &str)] = &[
+    ("✓", "counts toward the quorum"),
+    ("stale", "lacks a newer write"),
+    ("late", "not waited for"),
+    ("stand-in", "holds the write as a hint"),
+    ("–", "not a replica of the key"),
+];
+
 pub(super) fn has_cluster_per_site(state: &State<'_>) -> bool {
     matches!(state.config, Config::Replica(it) if it.settings.cluster_per_site)
 }
@@ -33,28 +41,7 @@ pub(super) fn section(log: &QuorumLog, sizes: &QuorumSizes, state: &State<'_>) -
     let total = (counts.reads + counts.writes) as usize;
     let shown = shown_requests(log, total);
     let table = table(&shown, sizes, state);
-    let shows = |mark: &str| {
-        table
-            .rows
-            .iter()
-            .flat_map(|it| &it.cells)
-            .any(|it| it.text.contains(mark))
-    };
-    let legend = [
-        ("✓", "✓ counts toward the quorum"),
-        ("late", "late: not waited for"),
-        ("stale", "stale: lacks a newer write"),
-        ("–", "– not a replica of the key"),
-        (
-            "stand-in",
-            "stand-in: stores the write for a replica, and hands it over later",
-        ),
-    ];
-    let mut notes: Vec<String> = legend
-        .iter()
-        .filter(|it| shows(it.0))
-        .map(|it| it.1.to_owned())
-        .collect();
+    let mut notes = Vec::new();
     if shown.len() < total {
         let mut parts = vec![format!(
             "{} and {} in all",
@@ -73,13 +60,14 @@ pub(super) fn section(log: &QuorumLog, sizes: &QuorumSizes, state: &State<'_>) -
                 .filter(|it| it.0 > 0)
                 .map(|it| format!("{} {}", it.0, it.1)),
         );
-        notes.insert(0, parts.join(", "));
+        notes.push(parts.join(", "));
         notes.push(format!(
             "not shown: {}",
             plural((total - shown.len()) as u64, "request")
         ));
     }
     ProtocolSection {
+        legend: LEGEND,
         notes,
         is_history: true,
         is_reported: total > 0,
