@@ -53,7 +53,7 @@ fn figure_5_10_shows_its_quorums_the_stale_replica_and_the_repair() {
     let quorums = section(&*session, "Quorums");
     assert_eq!(
         quorums.summary,
-        "n=3 replicas per key, writes wait for w=2, reads for r=2 · every read overlaps every write"
+        "n=3 replicas per key, writes wait for w=2, reads for r=2 · every read overlaps every completed write"
     );
     let table = quorums.to_table().expect("it is a table");
     assert_eq!(
@@ -138,8 +138,8 @@ fn hints_and_stand_ins_are_followed_until_they_are_handed_over() {
     assert_eq!(
         column(&sloppy, "replica-1")[1..3],
         [
-            "✗ link cut; ✓ stand-in replica-4 → handed over",
-            "✓ \"old\", stale → hint handed over at 1.202 s"
+            "✗ link cut; ✓ stand-in replica-4 → delivered later",
+            "✓ \"old\", stale → hint delivered at 1.202 s"
         ]
     );
     assert_eq!(column(&sloppy, "result")[2], "\"old\", stale");
@@ -147,7 +147,7 @@ fn hints_and_stand_ins_are_followed_until_they_are_handed_over() {
     let strict = table(&write_and_read("hints = \"strict\"", down), "Quorums");
     assert_eq!(
         column(&strict, "replica-3")[0],
-        "✗ down; hint on replica-1 → handed over"
+        "✗ down; hint on replica-1 → delivered later"
     );
 }
 

@@ -247,6 +247,7 @@ fn graph(
         legend: &[
             ("●", "stored"),
             ("○", "no longer stored"),
+            ("sibling", "a concurrent value"),
             ("│", "leads to a write based on it"),
         ],
         is_history: true,

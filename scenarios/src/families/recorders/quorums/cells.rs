@@ -64,6 +64,9 @@ pub(super) fn replica_cell(request: &Request, replica: NodeId, state: &State<'_>
         .filter(|it| it.replica == replica && it.node != replica);
     for stand_in in stand_ins.clone() {
         let name = state.name(stand_in.node);
+        if stand_in.is_counted {
+            cell.tone = Tone::Warning;
+        }
         cell.text += &if stand_in.is_counted && !request.is_read {
             format!("; ✓ stand-in {name}")
         } else {
@@ -86,9 +89,9 @@ pub(super) fn replica_cell(request: &Request, replica: NodeId, state: &State<'_>
             CatchUp::ReadRepair if request.is_read => " → repaired".to_owned(),
             // The row of the read shows it.
             CatchUp::ReadRepair => String::new(),
-            CatchUp::Hint if !request.is_read => " → handed over".to_owned(),
+            CatchUp::Hint if !request.is_read => " → delivered later".to_owned(),
             CatchUp::AntiEntropy if !request.is_read => " → anti-entropy".to_owned(),
-            CatchUp::Hint => format!(" → hint handed over at {at}"),
+            CatchUp::Hint => format!(" → hint delivered at {at}"),
             CatchUp::AntiEntropy => format!(" → anti-entropy at {at}"),
             CatchUp::Write => format!(" → write arrived at {at}"),
         };

@@ -27,7 +27,7 @@ const LEGEND: &[(&str, &str)] = &[
     ("✓", "counts toward the quorum"),
     ("stale", "lacks a newer write"),
     ("late", "not waited for"),
-    ("stand-in", "holds the write as a hint"),
+    ("stand-in", "keeps the write for the replica"),
     ("–", "not a replica of the key"),
 ];
 
@@ -90,7 +90,7 @@ fn shown_requests(log: &QuorumLog, total: usize) -> Vec<&Request> {
     shown
 }
 
-/// `n=3 replicas per key, w=2 per write, r=2 per read · every read overlaps every write`.
+/// `n=3 replicas per key, writes wait for w=2, reads for r=2 · every read overlaps every completed write`.
 fn summary(sizes: &QuorumSizes, state: &State<'_>) -> String {
     let n = sizes.replicas.len();
     let mut sites: Vec<(&str, usize)> = Vec::new();
@@ -124,7 +124,7 @@ fn summary(sizes: &QuorumSizes, state: &State<'_>) -> String {
     }
     parts.push(
         match sizes.overlap {
-            Overlap::Always => "every read overlaps every write",
+            Overlap::Always => "every read overlaps every completed write",
             Overlap::UnlessSloppy => "a read can miss a write that stand-ins hold",
             Overlap::WithinSite => "reads overlap only the writes of their own site",
             _ => "a read can miss a write",
