@@ -135,7 +135,7 @@ fn a_duration_above_the_longest() {
 fn a_delay_above_the_longest() {
     let text = small_with("delay = \"5ms\"", "delay = \"61m\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:20:9: error: `delay` is not a valid distribution: the span is 3660 s, expected at most 3600 s
+    small.toml:20:9: error: `delay` is not a valid distribution: the span is 1 h 1 min, expected at most 1 h
        |
     20 | delay = "61m"
        |         ^^^^^

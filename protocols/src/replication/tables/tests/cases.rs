@@ -78,7 +78,7 @@ fn a_log_of_another_version_is_refused_by_name() {
 #[test]
 fn who_can_lead_depends_on_the_log() {
     for (log, engine, says) in [
-        (LogKind::Rows, EngineKind::Memory, "in memory"),
+        (LogKind::Rows, EngineKind::Memory, "with the memory engine"),
         (LogKind::Engine, EngineKind::Cow, "cow keeps no log"),
     ] {
         let settings = Settings::new(1, log);
