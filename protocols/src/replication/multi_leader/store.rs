@@ -313,9 +313,9 @@ impl Store {
     /// [`replace`](Self::replace) it.
     fn get_or_add(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<(Record, u64), Halt> {
         if let Some(current) = self.journals.get_mut(key) {
-            // A record that nothing else refers to can change in place.
+            // Copy on write: the record is copied only if a fork or a message still shares it.
             self.latest.retain(|it| it.key != *key);
-            let record = Arc::unwrap_or_clone(std::mem::take(&mut current.record));
+            let record = std::mem::take(Arc::make_mut(&mut current.record));
             return Ok((record, current.hash));
         }
         if let Some(Hashed { record, hash }) = self.find(disk, key)? {
