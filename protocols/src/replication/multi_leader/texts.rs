@@ -5,13 +5,16 @@
 //! also if others have typed meanwhile. Who writes a text that it has never seen replaces it.
 
 mod versions;
+mod window;
 
 use std::hash::{Hash, Hasher};
+use std::ops::Range;
 
 use bytes::Bytes;
 use ropey::Rope;
 
 use self::versions::{push_versions, read_versions};
+use self::window::Window;
 use super::parts::{Parts, push_number, push_part};
 use super::transform::Shared;
 use crate::crdt::sequence::{Document, InsertionOrder, Operation};
@@ -214,6 +217,20 @@ pub(super) fn intended(current: &str, seen: &CausalContext, written: &str) -> St
     let Some(seen) = seen.filter(|it| *it != current) else {
         return written.to_owned();
     };
+    let Some(window) = Window::around_edit(current, seen, written) else {
+        return transformed(current, seen, written);
+    };
+    let Range { start, end } = window.current;
+    let passage = transformed(
+        &current[start..end],
+        &seen[window.seen],
+        &written[window.written],
+    );
+    [&current[..start], &passage, &current[end..]].concat()
+}
+
+/// Applies the edit from `seen` to `written` to the current text.
+fn transformed(current: &str, seen: &str, written: &str) -> String {
     let (seen, mut text) = (Rope::from_str(seen), Rope::from_str(current));
     let meanwhile = TextOperation::difference(&seen, &text);
     let edit = TextOperation::difference(&seen, &Rope::from_str(written));
