@@ -182,7 +182,7 @@ fn what_a_failover_loses_is_parked_and_told() {
     let parked = report.failovers[0].parked.iter();
     let parked: Vec<_> = parked.map(|it| (&*it.replica, &*it.key)).collect();
     assert_eq!(parked, [("leader", "order-17"), ("leader", "order-16")]);
-    let told = "parked       2 of 2, at leader (now a follower): order-17 = two books, order-16 = a lamp, and a\n               bulb";
+    let told = "parked       2 of 2, at leader (now a follower): order-17 = \"two books\", order-16 = \"a lamp, and a\n               bulb\"";
     assert!(report.to_text().contains(told), "{}", report.to_text());
     let thrown_away = changed("failover/parked-writes", "rewound = \"park\"", "");
     let report = run(&thrown_away, 1);

@@ -139,7 +139,7 @@ pub(super) fn of_leaderless(note: &leaderless::Note, name: Name<'_>) -> Option<S
             name(*replica)
         ),
         Note::Reaped { key } => format!("removes the tombstone of {}", text(key)),
-        Note::HasCopied { records } => format!(
+        Note::HasCopied { records } if *records > 0 => format!(
             "finishes copying {} for its new part of the ring",
             plural(*records, "record")
         ),

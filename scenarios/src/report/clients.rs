@@ -3,6 +3,7 @@
 use seedbed_sim::Span;
 
 use super::page::Page;
+use super::summary::NOTABLE_OUTAGE;
 use super::text::{CLIENT_OUTAGES, FAILOVER_OUTAGES, millis, nanos, plural};
 use super::{NarratedReport, Report};
 use crate::measures::{Availability, grouped};
@@ -27,8 +28,8 @@ pub(super) fn render(out: &mut Page, report: &NarratedReport) {
             0 => "replicas always agreed".to_owned(),
             1 => format!("replicas differed once, for {total}"),
             times => format!(
-                "replicas differed {}, for {total} in total and {longest} at the longest",
-                plural(times, "time"),
+                "replicas differed in {}, {total} in total, the longest {longest}",
+                plural(times, "period"),
             ),
         };
         rows("apart", vec![text]);
@@ -60,8 +61,11 @@ fn outages(report: &NarratedReport) -> Vec<String> {
             format!("{CLIENT_OUTAGES}: {}", client_outages(all)),
         ]
     };
+    let differs = |part: Availability| {
+        part.longest_outage_ns.abs_diff(all.longest_outage_ns) >= NOTABLE_OUTAGE.as_nanos()
+    };
     if let (Some(reads), Some(writes)) = (report.read_availability, report.write_availability)
-        && (reads != all || writes != all)
+        && (differs(reads) || differs(writes))
     {
         let mut separate = vec![
             format!("of writes: {}", client_outages(writes)),

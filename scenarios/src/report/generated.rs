@@ -5,33 +5,13 @@
 
 use std::fmt::Write as _;
 
-use crate::file::model::{Load, Scenario};
-
 /// The loads whose values are renamed.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct GeneratedValues {
-    loads: Vec<String>,
+    pub(crate) loads: Vec<String>,
 }
 
 impl GeneratedValues {
-    /// A load is left out if a step writes something that looks like one of its values.
-    pub(crate) fn of(scenario: &Scenario) -> Self {
-        let is_imitated = |load: &Load| {
-            let mut values = scenario
-                .steps
-                .iter()
-                .filter_map(|it| it.function.argument());
-            values.any(|value| value.to_string().contains(&format!("{}-", load.name)))
-        };
-        let loads = scenario
-            .loads
-            .iter()
-            .filter(|load| load.reads_percent < 100 && !is_imitated(load));
-        Self {
-            loads: loads.map(|load| load.name.clone()).collect(),
-        }
-    }
-
     /// The text with each quoted value renamed. If several loads write, the name includes the load.
     pub(super) fn rename(&self, text: &str) -> String {
         let mut text = text.to_owned();

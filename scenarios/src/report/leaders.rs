@@ -288,8 +288,11 @@ fn outage(failover: &FailoverReport) -> String {
     let elected = clock(failover.elected_ms);
     let suspected = failover.suspected_ms;
     let how = match suspected {
-        Some(at) => format!("failover began at {}, new leader at {elected}", clock(at)),
-        None => format!("new leader at {elected}"),
+        Some(at) => format!(
+            "failover began at {}, leader chosen at {elected}",
+            clock(at)
+        ),
+        None => format!("leader chosen at {elected}"),
     };
     match (
         failover.outage_from_ms,
@@ -304,7 +307,7 @@ fn outage(failover: &FailoverReport) -> String {
                 clock(to)
             )
         }
-        (Some(_), ..) => format!("none, because the old leader kept acknowledging writes; {how}"),
+        (Some(_), ..) => format!("none, because the old leader had not stopped; {how}"),
         _ => format!("not over: the new leader never acknowledged anything; {how}"),
     }
 }
@@ -329,7 +332,7 @@ fn lost(failover: &FailoverReport) -> String {
     )
 }
 
-/// What can be had back, and where: `1 of 2, at leader: order-17 = two books`.
+/// What can be had back, and where: `1 of 2, at leader: order-17 = "two books"`.
 fn parked(failover: &FailoverReport) -> String {
     let mut words = format!("{} of {}", failover.parked.len(), failover.lost);
     let mut at = "";
@@ -348,7 +351,7 @@ fn parked(failover: &FailoverReport) -> String {
         let _ = match &update.value {
             Some(value) => write!(
                 words,
-                "{} = {}",
+                "{} = {:?}",
                 update.key,
                 without_padding(&value.to_string())
             ),

@@ -4,7 +4,6 @@
 //! once and whole in the end. Somebody who types one word after another means them to stand so: such a pair is *together* if nothing has
 //! come between its words. Merging is judged by both. To keep every word is easy for who puts them anywhere.
 
-use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::checkers::FinalState;
@@ -109,10 +108,11 @@ fn typed_words<'a>(
     let mut words = Vec::new();
     for (operation, text) in history.operations().filter_map(|it| typed(it, loads)) {
         let (key, session) = (&*operation.key, operation.session.0);
-        let found = match finals.entry(key) {
-            Entry::Occupied(entry) => entry.into_mut(),
-            Entry::Vacant(entry) => entry.insert(FinalText::of(state, key)?),
-        };
+        if !finals.contains_key(key) {
+            let text = FinalText::of(state, key)?;
+            finals.insert(key, text);
+        }
+        let found = &finals[key];
         let earlier = acknowledged.entry((session, key)).or_default();
         let changed = changed_part(earlier, text);
         if operation.is_ok() {

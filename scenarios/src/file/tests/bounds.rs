@@ -91,7 +91,7 @@ fn a_measure_of_the_run_with_a_replica() {
     small.toml:57:1: error: an expectation has no field `node`
        |
     57 | node = "l"
-       | ^^^^ expected `measure`, `check`, `verdict`, `at_least` or `at_most`
+       | ^^^^ expected `measure`, `check`, `verdict`, `operation`, `at_least` or `at_most`
     "#);
 }
 

@@ -6,6 +6,8 @@
 mod faults;
 mod operations;
 
+use std::collections::BTreeSet;
+
 use seedbed_sim::{Instant, Span};
 
 use super::changes::{describe_assignments, describe_interception};
@@ -16,7 +18,7 @@ use super::protocol::Hosted;
 use super::reports::{Telling, report};
 use super::sections::sections;
 use super::view_cache::ViewCache;
-use crate::file::model::{ChangeAction, Client, Scenario};
+use crate::file::model::{ChangeAction, Client, Load, Scenario};
 use crate::history::{Operation, without_padding};
 use crate::measures::grouped;
 use crate::report::text::{list, nanos};
@@ -52,10 +54,28 @@ pub(super) fn narrated_report<P: Hosted>(plan: &Plan, core: &Core<P>) -> Narrate
     sections.retain(|it| it.is_reported);
     NarratedReport {
         protocol_sections: sections,
-        generated_values: GeneratedValues::of(&plan.scenario),
+        generated_values: generated_values(&plan.scenario),
         ..NarratedReport::new(report, history, story, &|it| {
             is_generated(&plan.scenario, it)
         })
+    }
+}
+
+/// The loads whose values the text renames. A load is left out if a step writes something that looks like one of its values.
+fn generated_values(scenario: &Scenario) -> GeneratedValues {
+    let is_imitated = |load: &Load| {
+        let mut values = scenario
+            .steps
+            .iter()
+            .filter_map(|it| it.function.argument());
+        values.any(|value| value.to_string().contains(&format!("{}-", load.name)))
+    };
+    let loads = scenario
+        .loads
+        .iter()
+        .filter(|load| load.reads_percent < 100 && !is_imitated(load));
+    GeneratedValues {
+        loads: loads.map(|load| load.name.clone()).collect(),
     }
 }
 
@@ -131,7 +151,9 @@ fn milestones<P: Hosted>(plan: &Plan, core: &Core<P>, series: &MilestoneSeries) 
     }
     groups
         .map(|group| {
-            let others: Vec<String> = group[1..].iter().map(subject).collect();
+            let mut nodes = BTreeSet::from([group[0].node]);
+            let others = group.iter().filter(|it| nodes.insert(it.node));
+            let others: Vec<String> = others.map(subject).collect();
             let remark = match others.len() {
                 0 => String::new(),
                 1 => format!("; so does {}", others[0]),
