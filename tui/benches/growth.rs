@@ -27,7 +27,7 @@ struct Case {
     size: u32,
     unit: &'static str,
     job: Job,
-    /// Whether the job's own input or output grows with the square of its size.
+    /// Whether the job's own input, output or simulated work grows with the square of its size.
     is_quadratic: bool,
 }
 
@@ -107,7 +107,10 @@ fn cases() -> Vec<Case> {
         ),
         family("multi-leader", multi_leader, REGISTERS),
         family("leaderless", leaderless, REGISTERS),
-        case("many-keys", 3_000, multi_leader, 50, MANY_KEYS),
+        Case {
+            is_quadratic: true,
+            ..case("many-keys", 3_000, multi_leader, 50, MANY_KEYS)
+        },
         text(
             "text-fugue",
             "protocol = 'multi-leader'\nconflicts = 'edits'",
@@ -216,7 +219,7 @@ impl Bench<'_> {
                 // This scenario makes 400 requests per second, and 2% of them are deletes.
                 let duration = format!("duration={}s", size / 400);
                 let record = ["run", "lag/generated-load", "--set", &duration];
-                self.run(&[&record[..], &["--history", &history]].concat())?;
+                self.run(&[&record[..], &["--history", &history, "--force"]].concat())?;
                 let check = ["check", &history, "--guarantee", "sequential"];
                 return Ok(check.map(String::from).into());
             }
@@ -248,9 +251,11 @@ impl Bench<'_> {
     /// Runs the program to its end, and returns its peak memory in megabytes.
     fn run(&self, arguments: &[&str]) -> Result<f64> {
         let began = Instant::now();
+        let errors = self.path("errors.txt");
         let mut child = Command::new(&self.program)
             .args(arguments)
             .stdout(Stdio::null())
+            .stderr(fs::File::create(&errors)?)
             .spawn()
             .with_context(|| format!("cannot start {}", self.program.display()))?;
         let mut megabytes = 0.0;
@@ -260,7 +265,7 @@ impl Bench<'_> {
             match child.try_wait()? {
                 // Status 1 is a verdict: a guarantee was violated.
                 Some(status) if matches!(status.code(), Some(0 | 1)) => return Ok(megabytes),
-                Some(status) => bail!("the program ended with {status}"),
+                Some(status) => bail!("{status}: {}", fs::read_to_string(errors)?.trim()),
                 None if megabytes > MEGABYTES_MAX || began.elapsed() > WALL_TIME_MAX => {
                     child.kill()?;
                     child.wait()?;
