@@ -364,7 +364,7 @@ fn ends(operation: &Operation, at: &str, format: &StoryFormat<'_>) -> String {
             "; {} acknowledges at {at}",
             replica.map_or_else(|| "the store".to_owned(), shorten),
         ),
-        (Completion::Fail(reason), _) => format!("; refused at {at}: {reason}"),
+        (Completion::Fail(reason), _) => format!("; fails at {at}: {reason}"),
         (Completion::Info(reason), _) => format!("; outcome unknown at {at}: {reason}"),
     }
 }

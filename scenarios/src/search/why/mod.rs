@@ -10,7 +10,7 @@
 //!
 //! A report includes the first stage's cause, if a small budget suffices: see [`causes`].
 //!
-//! Most incidents come down to one question: why did this replica not have that update yet? [`propagation`] answers it. [`reads`],
+//! Most incidents come down to one question: why did this replica not have that update yet? [`propagation`] and [`delays`] answer it. [`reads`],
 //! [`writes`], [`counters`], [`conflicts`] and [`cluster`] decide which replica and update to ask about. [`repairs`] adds what became of
 //! hints and tombstones, and [`placement`] the changes of a key's replicas. [`recovery`] looks for what outlasted the faults, and
 //! [`narrative`] collects the statements.
@@ -32,6 +32,7 @@ mod cluster;
 mod conflicts;
 mod counterfactuals;
 mod counters;
+mod delays;
 mod minimal;
 mod narrative;
 mod placement;

@@ -9,14 +9,18 @@ use crate::history::without_padding;
 /// The characters of a value that a cell shows, unless the value is the point of the table.
 pub(crate) const VALUE_CHARS_MAX: usize = 40;
 
-/// Bytes as text of at most `chars_max` characters, without the padding of generated values.
+/// Bytes as text of about `chars_max` characters, without the padding of generated values. A longer text loses its middle, because versions
+/// of a text that grows differ at its end.
 pub(crate) fn plain(bytes: &[u8], chars_max: usize) -> String {
     let text = String::from_utf8_lossy(bytes);
     let text = without_padding(&text);
-    match text.char_indices().nth(chars_max) {
-        Some((end, _)) => format!("{}…", &text[..end]),
-        None => text.into_owned(),
+    if text.chars().nth(chars_max).is_none() {
+        return text.into_owned();
     }
+    let starts = || text.char_indices().map(|it| it.0);
+    let head = starts().nth(chars_max / 4).unwrap_or(0);
+    let tail = starts().nth_back(chars_max / 2).unwrap_or(0);
+    format!("{}…{}", &text[..head], &text[tail..])
 }
 
 pub(crate) fn quoted(bytes: &[u8], chars_max: usize) -> String {
@@ -105,6 +109,7 @@ mod tests {
             content(&siblings, 10),
             r#"siblings "milk", "eggs", and 1 more"#
         );
+        assert_eq!(plain("één twee drie vier".as_bytes(), 8), "éé… vier");
         assert_eq!(list(1..=3), "1, 2 and 3");
         assert_eq!(list(1..=9), "1, 2, 3 and 6 others");
     }

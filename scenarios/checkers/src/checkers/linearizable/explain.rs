@@ -13,6 +13,9 @@ use super::search::{Asked, Search};
 const ANSWERS_MAX: usize = 6;
 /// As much is spent to find them.
 const STATES_MAX: u64 = 100_000;
+/// The search for them ignores operations that began this many events after the culprit's end. Without real time, each later update is a
+/// choice in every state, so a long history would make even an early violation expensive.
+const HORIZON_EVENTS: u32 = 8_192;
 /// As many operations are told of besides the culprit.
 const TOLD_MAX: usize = 10;
 
@@ -110,6 +113,9 @@ fn find_legal(
     let function = &history.operation(culprit).function;
     let until = history.completed(culprit).expect("a culprit that ended");
     let mut items = judge.items(kept, by, until);
+    let count = items.len();
+    items.retain(|item| item.invoked <= until.0.saturating_add(HORIZON_EVENTS));
+    let has_all_items = items.len() == count;
     if by == Precedence::RealTime {
         let invoked = history.invoked(culprit).0;
         let object = items
@@ -161,7 +167,7 @@ fn find_legal(
     let states = search.states;
     drop(search);
     judge.spend(states);
-    let is_all = outcome == super::search::Outcome::Exhausted && legal.len() <= ANSWERS_MAX;
+    let is_all = has_all_items && outcome == super::search::Outcome::Exhausted && legal.len() <= ANSWERS_MAX;
     legal.truncate(ANSWERS_MAX);
     (legal, is_all)
 }
