@@ -28,7 +28,7 @@ detection = "synchronous"
 
 #[test]
 fn an_evicted_leader_comes_out_as_expected() {
-    meets_its_expectations(NAME);
+    meets_its_expectations("leaders/evicted-leader");
     let waits = changed(NAME, "evict_after = \"1s\"", "");
     assert_eq!(run(&waits, 1).operations.fail, 3);
 }

@@ -76,18 +76,19 @@ impl Span {
         Self(self.0.saturating_mul(factor))
     }
 
-    /// The days, hours, minutes and remainder of a long span as text. A part that is zero is `None`.
-    fn long_parts(self) -> [Option<String>; 4] {
+    /// The days, hours, minutes and remainder of a long span as text, without the parts that are zero.
+    fn long_text(self) -> String {
         const MINUTE_NANOS: u64 = 60_000_000_000;
         let minutes = self.0 / MINUTE_NANOS;
         let part = |count: u64, unit: &str| (count > 0).then(|| format!("{count} {unit}"));
         let remainder = Self(self.0 % MINUTE_NANOS);
-        [
+        let parts = [
             part(minutes / (24 * 60), "d"),
             part(minutes / 60 % 24, "h"),
             part(minutes % 60, "min"),
             (remainder != Self::ZERO).then(|| remainder.to_string()),
-        ]
+        ];
+        Vec::from_iter(parts.into_iter().flatten()).join(" ")
     }
 }
 
@@ -106,19 +107,12 @@ impl AddAssign for Span {
     }
 }
 
-/// Prints with the unit a person would choose: `750 ns`, `12.5 µs`, `3.25 ms`, `2.5 s`. From [`Span::LONG`] on, it prints the largest
-/// unit and the next one: `3 h 30 min`, `12 d`.
+/// Prints with the unit a person would choose: `750 ns`, `12.5 µs`, `3.25 ms`, `2.5 s`. From [`Span::LONG`] on, it prints days, hours
+/// and minutes first: `3 h 30 min`, `12 d`.
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if *self >= Self::LONG {
-            let whole_seconds = Self::from_secs(self.0 / 1_000_000_000);
-            let parts = whole_seconds.long_parts().into_iter();
-            let largest: Vec<_> = parts
-                .skip_while(Option::is_none)
-                .take(2)
-                .flatten()
-                .collect();
-            return f.pad(&largest.join(" "));
+            return f.pad(&self.long_text());
         }
         let (unit_nanos, unit) = match self.0 {
             0..1_000 => (1, "ns"),
@@ -228,8 +222,7 @@ impl fmt::Display for Instant {
         if elapsed < Span::LONG {
             return write_millis(self.0, f);
         }
-        let parts: Vec<_> = elapsed.long_parts().into_iter().flatten().collect();
-        f.pad(&parts.join(" "))
+        elapsed.fmt(f)
     }
 }
 
@@ -282,8 +275,8 @@ mod tests {
                 "10 min",
                 "10 min 30 s",
                 "3 h 30 min",
-                "1 d",
-                "11 d 18 h",
+                "1 d 1 min",
+                "11 d 18 h 59 min 59 s",
                 "12 d"
             ]
         );

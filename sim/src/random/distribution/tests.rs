@@ -239,9 +239,9 @@ fn impossible_parameters_are_refused_with_what_was_expected() {
     assert_eq!(
         refused,
         [
-            "the span is 3601 s, expected at most 3600 s",
+            "the span is 1 h 1 s, expected at most 1 h",
             "low is 2 ms, expected at most high, which is 1 ms",
-            "high is 3601 s, expected at most 3600 s",
+            "high is 1 h 1 s, expected at most 1 h",
             "deviation is 0, expected more (what never varies is a fixed span)",
             "sigma is NaN, expected a number above 0 and at most 10",
             "sigma is 11, expected a number above 0 and at most 10",
@@ -325,7 +325,7 @@ fn points_that_make_no_table_are_refused() {
             "these points make no table: it must begin at 0 and end at 1,000,000 of a million",
             "these points make no table: its shares must rise from point to point",
             "these points make no table: its spans must not fall from point to point",
-            "the longest is 3600.001 s, expected at most 3600 s",
+            "the longest is 1 h 1 ms, expected at most 1 h",
         ]
     );
 }

@@ -167,7 +167,8 @@ fn find_legal(
     let states = search.states;
     drop(search);
     judge.spend(states);
-    let is_all = has_all_items && outcome == super::search::Outcome::Exhausted && legal.len() <= ANSWERS_MAX;
+    let is_all =
+        has_all_items && outcome == super::search::Outcome::Exhausted && legal.len() <= ANSWERS_MAX;
     legal.truncate(ANSWERS_MAX);
     (legal, is_all)
 }
