@@ -68,8 +68,9 @@ impl ProtocolSection {
     }
 
     /// The meanings of the marks that occur in `shown`, and then the notes.
-    pub fn footnotes<'a>(&self, shown: impl Iterator<Item = &'a TableCell> + Clone) -> Vec<String> {
-        let is_shown = |mark: &str| shown.clone().any(|it| it.text.contains(mark));
+    pub fn footnotes<'a>(&self, shown: impl Iterator<Item = &'a TableCell>) -> Vec<String> {
+        let shown: Vec<&TableCell> = shown.collect();
+        let is_shown = |mark: &str| shown.iter().any(|it| it.text.contains(mark));
         let legend = self.legend.iter().filter(|it| is_shown(it.0));
         let legend = legend.map(|(mark, meaning)| {
             let colon = if mark.ends_with(char::is_alphabetic) {

@@ -117,7 +117,7 @@ impl Layouts {
         for transition in &transitions {
             match *transition {
                 Transition::Membership(change) => {
-                    layout.members[change.node.index()] = change.joins
+                    layout.members[change.node.index()] = change.joins;
                 }
                 Transition::Replication(at) => apply_factors(&mut layout.copies, at),
             }

@@ -242,7 +242,12 @@ impl Store {
         let (mut record, before) = self.get_or_add(disk, &change.key)?;
         let conflict = record.apply(change, &self.settings, here);
         let place = self.first + self.log.len() as u64;
-        let mut rows = self.replace(&change.key, before, record, Patch::of(&change.update));
+        let mut rows = self.replace(
+            &change.key,
+            before,
+            record,
+            Patch::of(&change.update).as_ref(),
+        );
         rows.push(storage::Change::Put(log_key(place), change.encode()));
         self.write(disk, rows)?;
         self.seen.set(change.dot.actor, change.dot.counter);
@@ -261,7 +266,7 @@ impl Store {
     ) -> Result<(), Halt> {
         let (mut record, before) = self.get_or_add(disk, key)?;
         let patch = change(record.shared_text());
-        let rows = self.replace(key, before, record, Some(patch));
+        let rows = self.replace(key, before, record, Some(&patch));
         Ok(self.write(disk, rows)?)
     }
 
@@ -333,11 +338,11 @@ impl Store {
         key: &Bytes,
         before: u64,
         record: Record,
-        patch: Option<Patch<'_>>,
+        patch: Option<&Patch<'_>>,
     ) -> Vec<storage::Change> {
         let current = self.hashed(key, record);
         self.held ^= before ^ current.hash;
-        let entry = |_: &Hashed| patch.as_ref().map(Patch::encode);
+        let entry = |_: &Hashed| patch.map(Patch::encode);
         let (rows, encoded) = match self.journals.append(key, &current, entry) {
             Some(row) => (vec![row], None),
             None => {

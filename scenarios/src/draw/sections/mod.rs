@@ -70,7 +70,7 @@ pub(super) fn description(section: &ProtocolSection) -> String {
     if let SectionKind::Chart(chart) = &section.kind {
         words += &chart::description(chart);
     }
-    for table in section.to_table().iter() {
+    if let Some(table) = section.to_table() {
         for row in &table.rows {
             let cells = table.columns.iter().zip(&row.cells);
             let cells =

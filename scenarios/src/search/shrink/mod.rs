@@ -228,7 +228,7 @@ pub fn shrink(
             goal.requirements.relaxed(),
         ) {
             (Err(error), Some(relaxed)) if error != ShrinkError::Ended => {
-                goal.requirements = relaxed
+                goal.requirements = relaxed;
             }
             (result, _) => break result?,
         }

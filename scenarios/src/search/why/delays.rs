@@ -1,12 +1,11 @@
 //! Why a replica did not have an update at some moment.
 
-use seedbed_sim::{Direction, DropReason, EventId, Fault, Instant, NodeId, Span};
+use seedbed_sim::{Direction, DropReason, Fault, Instant, NodeId, Span};
 
 use super::narrative::{Narrative, elapsed, noun, time};
-use super::propagation::{Deadline, Propagation, delivery_behind, is_clock_fault, stops};
+use super::propagation::{Deadline, Propagation, is_clock_fault, stops};
 use crate::checkers::story::the_update;
 use crate::history::Operation;
-use crate::session::evidence::{KeyHistory, Recording, ValueChange, includes, shows};
 use crate::trace::{TraceEvent, What};
 
 /// A link is slow if it takes more than this many times as long as another.

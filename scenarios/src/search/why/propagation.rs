@@ -1,9 +1,7 @@
 //! How an update spread through the cluster: which replica had it when, and by which messages.
 
-use seedbed_sim::{Direction, DropReason, EventId, Fault, Instant, NodeId, Span};
+use seedbed_sim::{EventId, Fault, NodeId};
 
-use super::narrative::{Narrative, elapsed, noun, time};
-use crate::checkers::story::the_update;
 use crate::history::Operation;
 use crate::session::evidence::{KeyHistory, Recording, ValueChange, includes, shows};
 use crate::trace::{TraceEvent, What};

@@ -36,7 +36,7 @@ impl QuorumLog {
             // Its client may have had its answer from another coordinator already.
             Message::Coordinate(_) => self.note_call(message, state),
             Message::HandOver { key, record } => {
-                self.catch_up(to, key, record, CatchUp::Hint, state)
+                self.catch_up(to, key, record, CatchUp::Hint, state);
             }
             Message::Records { records, .. } => {
                 for (key, record) in records.iter() {
@@ -44,7 +44,7 @@ impl QuorumLog {
                 }
             }
             Message::Done { call, .. } | Message::Failed { call, .. } => {
-                drop(self.calls.remove(&(to, *call)))
+                drop(self.calls.remove(&(to, *call)));
             }
             Message::Fetched {
                 request: number, ..

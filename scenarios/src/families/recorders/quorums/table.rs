@@ -164,7 +164,7 @@ fn table(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> Table
         };
         match &request.level {
             Some(level) if level.1 != default.1 => {
-                operation += &format!(" at level {} ({letter}={})", level.1, level.0)
+                operation += &format!(" at level {} ({letter}={})", level.1, level.0);
             }
             Some(level) if level.0 != default.0 => operation += &format!(" ({letter}={})", level.0),
             _ => {}
