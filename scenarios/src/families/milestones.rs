@@ -118,7 +118,7 @@ pub(super) fn of_leaderless(note: &leaderless::Note, name: Name<'_>) -> Option<S
     use leaderless::Note;
     Some(match note {
         Note::Repaired { replica, key } => format!(
-            "updates the stale copy of {} on {} (read repair)",
+            "runs a read repair of {}: the copy on {} is stale",
             text(key),
             name(*replica)
         ),

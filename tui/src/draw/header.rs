@@ -79,10 +79,12 @@ fn draw_status(model: &Model, lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>
         (false, Some(_)) => ("■ ended  ", Tint::Doubtful),
     };
     canvas.button(&mut line, &[state], Action::Time(TimeAction::PlayPause));
-    let (now, duration) = (
-        view.now.to_string(),
-        format!(" of {}", text::short(view.duration)),
-    );
+    let (now, duration) = (view.now.to_string(), text::short(view.duration));
+    let duration = if view.now.as_nanos() > view.duration.as_nanos() {
+        format!(" ({duration} + settling)")
+    } else {
+        format!(" of {duration}")
+    };
     canvas.button(
         &mut line,
         &[(&now, Tint::Strong), (&duration, Tint::Dim)],

@@ -49,3 +49,9 @@ fn the_diagram_of_an_anomaly_shows_the_writes_that_its_reads_returned() {
         .type_keys("n")
         .shows("write x = 1");
 }
+
+#[test]
+fn time_after_the_duration_is_shown_as_settling() {
+    Driven::at("ddia/9-6", 1_500, SMALL).shows("1500.000 ms of 2 s");
+    Driven::at("ddia/9-6", 5_000, SMALL).shows("5000.000 ms (2 s + settling)");
+}
