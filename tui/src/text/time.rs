@@ -47,7 +47,7 @@ pub fn short(span: Span) -> String {
         1_000..1_000_000 => (1_000, "µs"),
         1_000_000..1_000_000_000 => (1_000_000, "ms"),
         _ if span < Span::LONG => (1_000_000_000, "s"),
-        _ => return span.to_string(),
+        _ => return ticks::coarse_label(nanos),
     };
     let whole = nanos / unit_nanos;
     let decimals = match whole {
