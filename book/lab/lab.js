@@ -47,7 +47,7 @@
             const text = atob(data);
             const compressed = new Uint8Array(text.length);
             for (let index = 0; index < text.length; index++) compressed[index] = text.charCodeAt(index);
-            const { buffer } = restoreOperands(decodeLzma(compressed));
+            const { buffer } = restoreModule(decodeLzma(compressed));
             self.postMessage(buffer, [buffer]);
             self.close();
         };
@@ -86,7 +86,7 @@
     let modulePromise;
     function loadModule() {
         modulePromise ??= new Promise((resolve, reject) => {
-            const decoder = new Worker(workerUrl(decoderMain, decodeLzma, restoreOperands));
+            const decoder = new Worker(workerUrl(decoderMain, decodeLzma, restoreModule));
             const fail = (event, reason) => {
                 event.preventDefault();
                 decoder.terminate();

@@ -138,15 +138,34 @@ function decodeLzma(input) {
     return output;
 }
 
-// Undoes `separate_operands` in `book/preprocessor/site.rs`.
-function restoreOperands(bytes) {
-    let next = new DataView(bytes.buffer).getUint32(bytes.length - 4);
-    const module = bytes.slice(0, next);
-    for (const opcode of [0x10, 0x41]) {
-        for (let at = 0; at + 5 < module.length; at++) {
-            if (module[at] !== opcode || module[at + 4] !== 0x80 || module[at + 5] !== 0) continue;
-            if ((module[at + 1] & module[at + 2] & module[at + 3]) < 0x80) continue;
-            for (let offset = 3; offset > 0; offset--) module[at + offset] = bytes[next++];
+// Undoes `rearrange` in `book/preprocessor/pack.rs`, which describes the format.
+function restoreModule(bytes) {
+    const OPCODES = [0x10, 0x41, 0x23, 0x24], BOUNDARY = 4, ESCAPE = 5, TOKENS = 6;
+    const header = new DataView(bytes.buffer, TOKENS);
+    const module = new Uint8Array(header.getUint32(0));
+    const operands = OPCODES.map((_, index) => header.getUint32(4 + 4 * index));
+    const tokens = new Int8Array(256).fill(-1);
+    for (let token = 0; token < TOKENS; token++) tokens[bytes[token]] = token;
+    const end = operands[0];
+    let at = 0, body = -1;
+    for (let next = TOKENS + 4 + 4 * OPCODES.length; next < end; next++) {
+        const token = tokens[bytes[next]];
+        if (token < 0 || token === ESCAPE) {
+            module[at++] = bytes[token < 0 ? next : ++next];
+        } else if (token === BOUNDARY) {
+            if (body >= 0) {
+                const size = [];
+                for (let rest = at - body; rest > 0; rest >>= 7) size.push(rest > 0x7f ? rest | 0x80 : rest);
+                module.copyWithin(body + size.length, body, at).set(size, body);
+                at += size.length;
+            }
+            body = at;
+        } else {
+            const from = (operands[token] += 3) - 3;
+            const operand = (bytes[from] << 16) | (bytes[from + 1] << 8) | bytes[from + 2];
+            module[at++] = OPCODES[token];
+            for (let shift = 0; shift < 28; shift += 7) module[at++] = (operand >> shift) | 0x80;
+            module[at++] = 0;
         }
     }
     return module;

@@ -12,6 +12,7 @@ mod guarantees;
 mod lab;
 mod links;
 mod logs;
+mod pack;
 mod site;
 
 pub use chapters::expand_book;

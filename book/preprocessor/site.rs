@@ -7,9 +7,9 @@ use std::{env, fs};
 
 use anyhow::{Context, ensure};
 use base64::prelude::*;
-use lzma_rust2::{LzmaOptions, LzmaWriter};
 
 use crate::links;
+use crate::pack::pack;
 
 const TARGET: &str = "wasm32-unknown-unknown";
 
@@ -70,57 +70,22 @@ fn has_wasm_target() -> bool {
         .is_ok_and(|output| Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir())
 }
 
-/// Runs the same command as `tests/tests/browsers.rs`, so that whichever comes second compiles nothing.
 fn build_module(root: &Path) -> anyhow::Result<PathBuf> {
     let status = Command::new(env!("CARGO"))
-        .arg("lab")
+        .arg("lab-download")
         .current_dir(root)
         .env_remove("RUSTFLAGS")
         .status()
         .context("can't run cargo")?;
-    ensure!(status.success(), "`cargo lab` failed");
-    Ok(root.join(format!("target/wasm/{TARGET}/lab/seedbed_lab.wasm")))
+    ensure!(status.success(), "`cargo lab-download` failed");
+    Ok(root.join(format!(
+        "target/wasm/{TARGET}/lab-download/seedbed_lab.wasm"
+    )))
 }
 
 /// The module as a script, because a page opened from the disk may load scripts but may not fetch files.
 /// `lzma.js` decompresses it.
-fn module_script(module: &[u8]) -> io::Result<String> {
-    let mut options = LzmaOptions::with_preset(6);
-    // WebAssembly has no alignment: the previous byte predicts the next one, and the position does not.
-    options.lc = 4;
-    options.pb = 0;
-    let module = separate_operands(module);
-    let mut writer = LzmaWriter::new_use_header(Vec::new(), &options, Some(module.len() as u64))?;
-    writer.write_all(&module)?;
-    Ok(format!(
-        "window.seedbedModule = \"{}\";\n",
-        BASE64_STANDARD.encode(writer.finish()?)
-    ))
-}
-
-/// Moves the operands of `call` and `i32.const` that the linker has filled in to the end, followed by the module's length.
-/// Copies of a generic function differ in little else, so they then compress better. `restoreOperands` in `lzma.js` undoes it.
-///
-/// The linker pads these operands to five bytes. Other bytes that happen to look the same are moved and restored too.
-fn separate_operands(module: &[u8]) -> Vec<u8> {
-    let mut bytes = module.to_vec();
-    for opcode in [0x10, 0x41] {
-        for (at, window) in module.windows(6).enumerate() {
-            if let [
-                first,
-                low @ 0x80..=0xff,
-                middle @ 0x80..=0xff,
-                high @ 0x80..=0xff,
-                0x80,
-                0,
-            ] = *window
-                && first == opcode
-            {
-                bytes[at + 1..at + 4].fill(0x80);
-                bytes.extend([high, middle, low]);
-            }
-        }
-    }
-    bytes.extend((module.len() as u32).to_be_bytes());
-    bytes
+fn module_script(module: &[u8]) -> anyhow::Result<String> {
+    let packed = BASE64_STANDARD.encode(pack(module)?);
+    Ok(format!("window.seedbedModule = \"{packed}\";\n"))
 }

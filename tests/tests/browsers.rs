@@ -1,5 +1,5 @@
 //! One seed gives the same run on a 32-bit platform with different hashing and a different maths library. Node.js runs the
-//! catalog in the WebAssembly module that the book's pages load, and the digests must equal the native ones.
+//! catalog in the lab's WebAssembly module, built with overflow checks, and the digests must equal the native ones.
 //!
 //! Where there is no Node.js or no Rust target `wasm32-unknown-unknown`, the test says so and passes.
 
@@ -50,7 +50,7 @@ fn what_is_missing() -> Option<&'static str> {
     (!is_there).then_some("Rust's target wasm32-unknown-unknown is not installed")
 }
 
-/// Builds the module with the command that the book uses, and returns its file.
+/// Builds the module and returns its file.
 fn build() -> PathBuf {
     let output = Command::new(env!("CARGO"))
         .current_dir(root())

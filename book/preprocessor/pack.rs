@@ -1,0 +1,136 @@
+//! Packs the lab's WebAssembly module for download. `book/lab/lzma.js` unpacks it.
+//!
+//! Generic code is compiled once for each type. The copies differ in little but their sizes and the operands that the linker has filled
+//! in, so the module compresses better without the sizes, and with those operands moved to the end.
+//!
+//! Before compression, the data consist of:
+//!
+//! 1. The tokens, which are the module's six rarest bytes: one for each of [`OPCODES`], a boundary and an escape.
+//! 2. The module's length and the offset of each opcode's operands, as big-endian `u32`.
+//! 3. The module. A token replaces each padded instruction, a boundary stands before and after the body of each function in place of
+//!    its size, and an escape precedes each byte that equals a token.
+//! 4. Each opcode's operands, as three big-endian bytes.
+
+use std::io::Write;
+use std::ops::Range;
+
+use anyhow::{Context, ensure};
+use lzma_rust2::{LzmaOptions, LzmaWriter};
+
+/// `call`, `i32.const`, `global.get` and `global.set`. The linker pads their operands to five bytes. Other bytes that happen to look the
+/// same are moved and restored too.
+const OPCODES: [u8; 4] = [0x10, 0x41, 0x23, 0x24];
+const BOUNDARY: usize = OPCODES.len();
+const ESCAPE: usize = BOUNDARY + 1;
+const TOKENS: usize = ESCAPE + 1;
+const CODE_SECTION: u8 = 10;
+
+pub(crate) fn pack(module: &[u8]) -> anyhow::Result<Vec<u8>> {
+    let data = rearrange(module)?;
+    let mut options = LzmaOptions::with_preset(6);
+    // WebAssembly has no alignment: the previous byte predicts the next one, and the position does not.
+    options.lc = 8;
+    options.pb = 0;
+    options.nice_len = LzmaOptions::NICE_LEN_MAX;
+    let mut writer = LzmaWriter::new_use_header(Vec::new(), &options, Some(data.len() as u64))?;
+    writer.write_all(&data)?;
+    Ok(writer.finish()?)
+}
+
+fn rearrange(module: &[u8]) -> anyhow::Result<Vec<u8>> {
+    let mut counts = [0_usize; 256];
+    for &byte in module {
+        counts[usize::from(byte)] += 1;
+    }
+    let mut tokens: Vec<u8> = (0..=u8::MAX).collect();
+    tokens.sort_by_key(|&byte| counts[usize::from(byte)]);
+    tokens.truncate(TOKENS);
+
+    let (mut text, mut operands) = (Vec::new(), OPCODES.map(|_| Vec::new()));
+    for (index, piece) in pieces(module)?.into_iter().enumerate() {
+        if index > 0 {
+            text.push(tokens[BOUNDARY]);
+        }
+        let mut rest = &module[piece];
+        while let Some(&byte) = rest.first() {
+            if let Some((opcode, operand)) = padded_instruction(rest) {
+                text.push(tokens[opcode]);
+                operands[opcode].extend(&operand.to_be_bytes()[1..]);
+                rest = &rest[6..];
+            } else {
+                text.extend(tokens.contains(&byte).then_some(tokens[ESCAPE]));
+                text.push(byte);
+                rest = &rest[1..];
+            }
+        }
+    }
+
+    let mut data = tokens;
+    data.extend(u32::try_from(module.len())?.to_be_bytes());
+    let mut offset = data.len() + 4 * OPCODES.len() + text.len();
+    for stream in &operands {
+        data.extend(u32::try_from(offset)?.to_be_bytes());
+        offset += stream.len();
+    }
+    Ok([data, text, operands.concat()].concat())
+}
+
+/// The index in [`OPCODES`] and the operand, if `bytes` begin with a padded instruction.
+fn padded_instruction(bytes: &[u8]) -> Option<(usize, u32)> {
+    let &[
+        opcode,
+        low @ 0x80..=0xff,
+        middle @ 0x80..=0xff,
+        high @ 0x80..=0xff,
+        0x80,
+        0,
+        ..,
+    ] = bytes
+    else {
+        return None;
+    };
+    let [low, middle, high] = [low, middle, high].map(|byte| u32::from(byte & 0x7f));
+    let index = OPCODES.iter().position(|&it| it == opcode)?;
+    Some((index, high << 14 | middle << 7 | low))
+}
+
+/// What precedes the first function, the body of each function, and what follows the last.
+fn pieces(module: &[u8]) -> anyhow::Result<Vec<Range<usize>>> {
+    let mut at = 8;
+    loop {
+        let section = *module.get(at).context("the module has no code")?;
+        at += 1;
+        let size = read_number(module, &mut at)?;
+        if section == CODE_SECTION {
+            break;
+        }
+        at += size;
+    }
+    let functions = read_number(module, &mut at)?;
+    let mut pieces = Vec::new();
+    pieces.push(0..at);
+    for _ in 0..functions {
+        let size = read_number(module, &mut at)?;
+        // The decoder writes each size in its shortest form.
+        ensure!(module[at - 1] != 0, "a function's size is padded or zero");
+        ensure!(size <= module.len() - at, "the module ends in a function");
+        pieces.push(at..at + size);
+        at += size;
+    }
+    pieces.push(at..module.len());
+    Ok(pieces)
+}
+
+/// Reads an unsigned LEB128 number.
+fn read_number(module: &[u8], at: &mut usize) -> anyhow::Result<usize> {
+    let mut number = 0;
+    for shift in [0, 7, 14, 21, 28] {
+        let byte = *module.get(*at).context("the module ends in a number")?;
+        *at += 1;
+        number |= usize::from(byte & 0x7f) << shift;
+        if byte < 0x80 {
+            break;
+        }
+    }
+    Ok(number)
+}
