@@ -76,6 +76,25 @@ impl Span {
         Self(self.0.saturating_mul(factor))
     }
 
+    /// A long span cut to its two largest units, for narrow columns.
+    ///
+    /// ```
+    /// # use seedbed_sim::Span;
+    /// let shown = |millis| Span::from_millis(millis).coarse().to_string();
+    /// assert_eq!(shown(725_900), "12 min 5 s");
+    /// assert_eq!(shown(3_661_000), "1 h 1 min");
+    /// assert_eq!(shown(123_456_789), "1 d 10 h");
+    /// ```
+    #[must_use]
+    pub const fn coarse(self) -> Self {
+        let smaller_unit = Self::from_secs(match self.0 / 1_000_000_000 {
+            0..3_600 => 1,
+            3_600..86_400 => 60,
+            _ => 3_600,
+        });
+        Self(self.0 - self.0 % smaller_unit.0)
+    }
+
     /// The days, hours, minutes and remainder of a long span as text, without the parts that are zero.
     fn long_text(self) -> String {
         const MINUTE_NANOS: u64 = 60_000_000_000;

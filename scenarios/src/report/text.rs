@@ -507,7 +507,7 @@ pub(super) fn millis(ms: f64) -> String {
 /// A length of time with a fixed number of decimals, for columns: `12.300 ms`. Long ones are in minutes, hours and days.
 pub(super) fn micros_in_millis(micros: u64) -> String {
     match Span::from_nanos(micros.saturating_mul(1_000)) {
-        span if span >= Span::LONG => crate::view::ticks::coarse_label(span.as_nanos()),
+        span if span >= Span::LONG => span.coarse().to_string(),
         _ => format!("{}.{:03} ms", micros / 1_000, micros % 1_000),
     }
 }

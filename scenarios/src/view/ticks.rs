@@ -43,16 +43,6 @@ pub fn decimal_label(nanos: u64) -> String {
     format!("{number} {unit}")
 }
 
-/// A long time cut to its two largest units, for narrow columns: `1 d 10 h`, `12 min 5 s`.
-pub fn coarse_label(nanos: u64) -> String {
-    let smaller_unit_nanos = match nanos / MINUTE_NANOS {
-        0..60 => SECOND_NANOS,
-        60..1_440 => MINUTE_NANOS,
-        _ => 60 * MINUTE_NANOS,
-    };
-    clock_label(nanos - nanos % smaller_unit_nanos)
-}
-
 /// A time to the nanosecond in days, hours and minutes, without the parts that are zero: `5 min`, `1 d 6 h`, `6 h 12.5 ms`.
 pub fn clock_label(nanos: u64) -> String {
     let minutes = nanos / MINUTE_NANOS;
@@ -75,16 +65,6 @@ pub fn clock_label(nanos: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn coarse_labels_have_two_units() {
-        let labels = [725_900, 3_599_999, 3_661_000, 86_400_000, 123_456_789]
-            .map(|millis| coarse_label(millis * MILLISECOND_NANOS));
-        assert_eq!(
-            labels,
-            ["12 min 5 s", "59 min 59 s", "1 h 1 min", "1 d", "1 d 10 h"]
-        );
-    }
 
     #[test]
     fn steps_are_round_on_a_clock() {

@@ -47,7 +47,7 @@ pub fn short(span: Span) -> String {
         1_000..1_000_000 => (1_000, "µs"),
         1_000_000..1_000_000_000 => (1_000_000, "ms"),
         _ if span < Span::LONG => (1_000_000_000, "s"),
-        _ => return ticks::coarse_label(nanos),
+        _ => return span.coarse().to_string(),
     };
     let whole = nanos / unit_nanos;
     let decimals = match whole {
