@@ -5,6 +5,7 @@
 //!   log         the replicated log: the order of all changes, durable on every replica
 //!   copy        a replica's state on its way into another, which no log can bring up
 //!   journal     large texts and sets, stored as a snapshot and the changes since
+//!   notes       how a protocol declares its notes, and the notes that several protocols share
 //!   receipts    what a replica does once its writes are durable, where there is no replicated log
 //!   state       what the log's changes add up to: an engine, the position it stands at, and what each client did last
 //!   vocabulary  what their messages and notes have in common
@@ -23,6 +24,7 @@ pub mod leaderless;
 pub mod log;
 pub mod multi_leader;
 mod node_role;
+mod notes;
 mod receipts;
 mod session;
 pub mod single_leader;

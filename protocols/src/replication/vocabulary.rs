@@ -58,6 +58,10 @@ pub(super) fn recovered(last: LogIndex) -> String {
     }
 }
 
+pub(super) fn recovered_keys(keys: u64) -> String {
+    format!("started with {}", amount(keys, "key"))
+}
+
 pub(super) fn dropped_torn_tail(bytes: u64) -> String {
     format!("truncated a torn tail of {bytes} bytes from its log")
 }

@@ -143,12 +143,14 @@ pub(super) fn of_leaderless(note: &leaderless::Note, name: Name<'_>) -> Option<S
             "finishes copying {} for its new part of the ring",
             plural(*records, "record")
         ),
-        Note::Steps(_) => in_present_tense(&note.sentence(name)),
+        Note::Steps(_) => note.current_step()?,
         Note::Restored { records } => format!(
             "is restored from a backup of {}",
             plural(*records, "record")
         ),
-        Note::Refused { .. } => in_present_tense(&note.sentence(name)),
+        Note::Refused { key, .. } => {
+            format!("refuses a request for {}: {}", text(key), note.refusal()?)
+        }
         Note::ManySiblings { key, siblings } => {
             format!("warns that {} has {siblings} siblings", text(key))
         }
@@ -174,7 +176,7 @@ pub(super) fn of_multi_leader(note: &multi_leader::Note, name: Name<'_>) -> Opti
             text(key)
         ),
         Note::TookCopy { from, .. } => format!("merges a full copy of {}'s data", name(*from)),
-        Note::Refused { .. } => in_present_tense(&note.sentence(name)),
+        Note::Refused { key, .. } => format!("refuses to write {}: {}", text(key), note.refusal()?),
         _ => return None,
     })
 }
@@ -195,19 +197,4 @@ fn log_entries(count: u64) -> String {
 
 fn text(key: &Bytes) -> String {
     String::from_utf8_lossy(key).into_owned()
-}
-
-/// A note's sentence as a timeline has it.
-fn in_present_tense(sentence: &str) -> String {
-    let (verb, rest) = sentence.split_once(' ').unwrap_or((sentence, ""));
-    let verb = match verb {
-        "changed" => "changes",
-        "finished" => "finishes",
-        "refused" => "refuses",
-        "removed" => "removes",
-        "started" => "starts",
-        "switched" => "switches",
-        other => other,
-    };
-    format!("{verb} {rest}")
 }

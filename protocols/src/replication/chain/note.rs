@@ -5,147 +5,91 @@ use std::fmt;
 use seedbed_sim::NodeId;
 
 use super::members::Role;
-use crate::replication::log::{Call, Epoch, LogIndex};
-use crate::replication::vocabulary::{self, counted, kinds};
+use crate::replication::log::{Epoch, LogIndex};
+use crate::replication::notes::notes;
+use crate::replication::vocabulary::{self, counted};
 
-/// An event. It prints as a sentence without its subject, which is the node: `is the tail in epoch 2`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Note {
-    /// A replica came up, and recovered. It serves once it has heard who is in the chain.
-    Recovered {
-        /// The last entry of its log.
-        last: LogIndex,
-    },
-    /// A replica found its log's tail torn by a crash, and cut it off.
-    DroppedTornTail {
-        /// How many bytes.
-        bytes: u64,
-    },
-    /// A replica has another part, or the same in another chain.
-    TookPlace {
-        /// Which.
-        role: Role,
-        /// In which chain.
-        epoch: Epoch,
-    },
-    /// A replica has missed entries, and asks for them.
-    AskedForMissing {
-        /// After this one.
-        after: LogIndex,
-    },
-    /// A replica sends the one that comes after it what that lacks.
-    Resends {
-        /// To whom.
-        to: NodeId,
-        /// After this entry.
-        after: LogIndex,
-        /// How many.
-        entries: u64,
-    },
-    /// A replica that joins has cut off what the chain does not have.
-    Rewound {
-        /// After this entry.
-        to: LogIndex,
-        /// How many.
-        entries: u64,
-    },
-    /// A replica passed over what somebody says in a chain that is past.
-    IgnoredPast {
-        /// Who.
-        from: NodeId,
-        /// In which.
-        epoch: Epoch,
-    },
-    /// A replica did not answer a read, since its lease is over: it may have been taken out of the chain.
-    LeaseIsOver {
-        /// Who asked.
-        client: NodeId,
-    },
-    /// A replica asked the tail which version of a key is acknowledged, since another is on its way.
-    AskedTail {
-        /// Whose read it is.
-        client: NodeId,
-    },
-    /// The head answered a write that is in its log already, without doing it again.
-    RecognisedRetry {
-        /// The client.
-        client: NodeId,
-        /// Where the write stands.
-        index: LogIndex,
-    },
-    /// The head passed over a write whose client has gone on to a later one.
-    IgnoredStaleWrite {
-        /// The client.
-        client: NodeId,
-        /// Its call.
-        call: Call,
-    },
-    /// The head refused a write, since too many are on their way down the chain.
-    RefusedWriteInWait {
-        /// The client.
-        client: NodeId,
-    },
-    /// The master has heard of all replicas, or of those that there are, and made the first chain.
-    Founded {
-        /// Of so many.
-        members: u64,
-    },
-    /// The master has heard nothing of a replica for too long, and took it out.
-    TookOut {
-        /// Whom.
-        replica: NodeId,
-        /// The chain without it.
-        epoch: Epoch,
-    },
-    /// The master has put a replica behind the tail.
-    Added {
-        /// Whom.
-        replica: NodeId,
-        /// The chain with it.
-        epoch: Epoch,
-    },
-    /// A client sent a call once more.
-    Retried {
-        /// The call.
-        call: Call,
-        /// Where it went.
-        to: NodeId,
-    },
-    /// A client has had no answer in time, and waits no longer.
-    GaveUp {
-        /// The call.
-        call: Call,
-    },
-    /// A client passed over an answer to a call that it has given up, or that was answered already.
-    LateAnswer {
-        /// The call.
-        call: Call,
-        /// Who answered.
-        by: NodeId,
-    },
-}
-
-kinds! {
-    Note:
-    "recovered" => Self::Recovered { .. },
-    "dropped-torn-tail" => Self::DroppedTornTail { .. },
-    "took-place" => Self::TookPlace { .. },
-    "asked-for-missing" => Self::AskedForMissing { .. },
-    "resends" => Self::Resends { .. },
-    "rewound" => Self::Rewound { .. },
-    "ignored-past" => Self::IgnoredPast { .. },
-    "lease-is-over" => Self::LeaseIsOver { .. },
-    "asked-tail" => Self::AskedTail { .. },
-    "recognised-retry" => Self::RecognisedRetry { .. },
-    "ignored-stale-write" => Self::IgnoredStaleWrite { .. },
-    "refused-write-in-wait" => Self::RefusedWriteInWait { .. },
-    "founded" => Self::Founded { .. },
-    "took-out" => Self::TookOut { .. },
-    "added" => Self::Added { .. },
-    "retried" => Self::Retried { .. },
-    "gave-up" => Self::GaveUp { .. },
-    "late-answer" => Self::LateAnswer { .. },
-}
+notes!(
+    /// An event. It prints as a sentence without its subject, which is the node: `is the tail in epoch 2`.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+    pub enum Note {
+        /// A replica came up, and recovered. It serves once it has heard who is in the chain.
+        #[kind = "recovered"]
+        Recovered {
+            /// The last entry of its log.
+            last: LogIndex,
+        },
+        DroppedTornTail,
+        /// A replica has another part, or the same in another chain.
+        #[kind = "took-place"]
+        TookPlace {
+            /// Which.
+            role: Role,
+            /// In which chain.
+            epoch: Epoch,
+        },
+        AskedForMissing,
+        /// A replica sends the one that comes after it what that lacks.
+        #[kind = "resends"]
+        Resends {
+            /// To whom.
+            to: NodeId,
+            /// After this entry.
+            after: LogIndex,
+            /// How many.
+            entries: u64,
+        },
+        Rewound,
+        /// A replica passed over what somebody says in a chain that is past.
+        #[kind = "ignored-past"]
+        IgnoredPast {
+            /// Who.
+            from: NodeId,
+            /// In which.
+            epoch: Epoch,
+        },
+        /// A replica did not answer a read, since its lease is over: it may have been taken out of the chain.
+        #[kind = "lease-is-over"]
+        LeaseIsOver {
+            /// Who asked.
+            client: NodeId,
+        },
+        /// A replica asked the tail which version of a key is acknowledged, since another is on its way.
+        #[kind = "asked-tail"]
+        AskedTail {
+            /// Whose read it is.
+            client: NodeId,
+        },
+        RecognisedRetry,
+        IgnoredStaleWrite,
+        RefusedWriteInWait,
+        /// The master has heard of all replicas, or of those that there are, and made the first chain.
+        #[kind = "founded"]
+        Founded {
+            /// Of so many.
+            members: u64,
+        },
+        /// The master has heard nothing of a replica for too long, and took it out.
+        #[kind = "took-out"]
+        TookOut {
+            /// Whom.
+            replica: NodeId,
+            /// The chain without it.
+            epoch: Epoch,
+        },
+        /// The master has put a replica behind the tail.
+        #[kind = "added"]
+        Added {
+            /// Whom.
+            replica: NodeId,
+            /// The chain with it.
+            epoch: Epoch,
+        },
+        Retried,
+        GaveUp,
+        LateAnswer,
+    }
+);
 
 impl Note {
     /// The sentence, with nodes called as `name` says.
@@ -208,11 +152,5 @@ impl Note {
             Self::GaveUp { call } => vocabulary::gave_up(call),
             Self::LateAnswer { call, by } => vocabulary::late_answer(name(by), call),
         }
-    }
-}
-
-impl fmt::Display for Note {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.sentence(|node| node))
     }
 }

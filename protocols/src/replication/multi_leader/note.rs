@@ -9,102 +9,81 @@ use seedbed_sim::NodeId;
 use super::config::Conflicts;
 use super::record::{Conflict, Version};
 use crate::kv::Content;
-use crate::replication::log::Call;
-use crate::replication::vocabulary::{self, amount, kinds};
+use crate::replication::notes::notes;
+use crate::replication::vocabulary::{self, amount};
 
-/// An event. It prints as a sentence without its subject, which is the node.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Note {
-    /// A replica has started and serves requests.
-    Recovered {
-        /// How many keys it has.
-        keys: u64,
-    },
-    /// A replica has found concurrent writes of a key, and applied its rule.
-    Conflict {
-        /// The key.
-        key: Bytes,
-        /// The rule.
-        rule: Conflicts,
-        /// What came of it.
-        conflict: Arc<Conflict>,
-    },
-    /// A change has arrived before one that it depends on.
-    Waits {
-        /// Its key.
-        key: Bytes,
-        /// Its leader.
-        leader: NodeId,
-    },
-    /// A replica sends changes again that a neighbour lacks.
-    SendsAgain {
-        /// The neighbour.
-        replica: NodeId,
-        /// How many.
-        changes: u64,
-    },
-    /// A neighbour lacks changes that are no longer in the log, and gets all records.
-    SendsCopy {
-        /// The neighbour.
-        replica: NodeId,
-        /// How many.
-        records: u64,
-    },
-    /// A replica has merged all records of a neighbour into its own.
-    TookCopy {
-        /// The neighbour.
-        from: NodeId,
-        /// How many.
-        records: u64,
-    },
-    /// A leader has refused a write.
-    Refused {
-        /// Its key.
-        key: Bytes,
-        /// Why.
-        why: &'static str,
-    },
-    /// A client has sent a call again.
-    Retried {
-        /// The call.
-        call: Call,
-        /// To this replica.
-        to: NodeId,
-    },
-    /// A client has stopped waiting.
-    GaveUp {
-        /// For this call.
-        call: Call,
-    },
-    /// A client has ignored an answer to a call that is over.
-    LateAnswer {
-        /// The call.
-        call: Call,
-        /// Who answered.
-        by: NodeId,
-    },
-}
-
-kinds! {
-    Note:
-    "recovered" => Self::Recovered { .. },
-    "conflict" => Self::Conflict { .. },
-    "waits" => Self::Waits { .. },
-    "sends-again" => Self::SendsAgain { .. },
-    "sends-copy" => Self::SendsCopy { .. },
-    "took-copy" => Self::TookCopy { .. },
-    "refused" => Self::Refused { .. },
-    "retried" => Self::Retried { .. },
-    "gave-up" => Self::GaveUp { .. },
-    "late-answer" => Self::LateAnswer { .. },
-}
+notes!(
+    /// An event. It prints as a sentence without its subject, which is the node.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+    pub enum Note {
+        /// A replica has started and serves requests.
+        #[kind = "recovered"]
+        Recovered {
+            /// How many keys it has.
+            keys: u64,
+        },
+        /// A replica has found concurrent writes of a key, and applied its rule.
+        #[kind = "conflict"]
+        Conflict {
+            /// The key.
+            key: Bytes,
+            /// The rule.
+            rule: Conflicts,
+            /// What came of it.
+            conflict: Arc<Conflict>,
+        },
+        /// A change has arrived before one that it depends on.
+        #[kind = "waits"]
+        Waits {
+            /// Its key.
+            key: Bytes,
+            /// Its leader.
+            leader: NodeId,
+        },
+        /// A replica sends changes again that a neighbour lacks.
+        #[kind = "sends-again"]
+        SendsAgain {
+            /// The neighbour.
+            replica: NodeId,
+            /// How many.
+            changes: u64,
+        },
+        /// A neighbour lacks changes that are no longer in the log, and gets all records.
+        #[kind = "sends-copy"]
+        SendsCopy {
+            /// The neighbour.
+            replica: NodeId,
+            /// How many.
+            records: u64,
+        },
+        /// A replica has merged all records of a neighbour into its own.
+        #[kind = "took-copy"]
+        TookCopy {
+            /// The neighbour.
+            from: NodeId,
+            /// How many.
+            records: u64,
+        },
+        /// A leader has refused a write.
+        #[kind = "refused"]
+        Refused {
+            /// Its key.
+            key: Bytes,
+            /// Why.
+            why: &'static str,
+        },
+        Retried,
+        GaveUp,
+        LateAnswer,
+    }
+);
 
 impl Note {
     /// The sentence, with nodes called as `name` says.
     pub fn sentence<N: fmt::Display>(&self, name: impl Fn(NodeId) -> N) -> String {
         let text = |key: &Bytes| String::from_utf8_lossy(key).into_owned();
         match self {
-            Self::Recovered { keys } => format!("started with {}", amount(*keys, "key")),
+            Self::Recovered { keys } => vocabulary::recovered_keys(*keys),
             Self::Conflict {
                 key,
                 rule,
@@ -141,6 +120,14 @@ impl Note {
             Self::Retried { call, to } => vocabulary::retried(*call, name(*to)),
             Self::GaveUp { call } => vocabulary::gave_up(*call),
             Self::LateAnswer { call, by } => vocabulary::late_answer(name(*by), *call),
+        }
+    }
+
+    /// Returns the reason of a [`Refused`](Self::Refused) note as users see it, or `None` for other notes.
+    pub fn refusal(&self) -> Option<&'static str> {
+        match self {
+            Self::Refused { why, .. } => Some(refusal_text(why)),
+            _ => None,
         }
     }
 }

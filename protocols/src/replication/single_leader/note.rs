@@ -5,326 +5,270 @@ use std::fmt;
 use seedbed_sim::{NodeId, Span};
 
 use crate::replication::log::{Call, Epoch, LogIndex};
-use crate::replication::vocabulary::{self, counted, kinds};
+use crate::replication::notes::notes;
+use crate::replication::vocabulary::{self, counted};
 
-/// An event. It prints as a sentence without its subject, which is the node: `caught up at entry 17`.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
-pub enum Note {
-    /// A replica came up, recovered, and serves.
-    Recovered {
-        /// The last entry of its log.
-        last: LogIndex,
-        /// Entries that its engine lacked, and that were applied again.
-        replayed: u64,
-    },
-    /// A replica found its log's tail torn by a crash, and cut it off.
-    DroppedTornTail {
-        /// How many bytes.
-        bytes: u64,
-    },
-    /// A follower has missed entries, and asks for them.
-    AskedForMissing {
-        /// After this one.
-        after: LogIndex,
-    },
-    /// A follower is being sent what it lacks.
-    CatchingUp {
-        /// After this entry.
-        from: LogIndex,
-        /// Up to this one.
-        to: LogIndex,
-    },
-    /// A follower has made durable what it was found to lack.
-    CaughtUp {
-        /// The last entry of it.
-        at: LogIndex,
-    },
-    /// A follower passed over entries that it has already.
-    IgnoredRepeatedEntries {
-        /// The last of them.
-        last: LogIndex,
-    },
-    /// A follower passed over what a leader of an earlier reign says.
-    IgnoredStaleLeader {
-        /// The reign.
-        epoch: Epoch,
-    },
-    /// The leader has learnt that a follower is behind, and ships what it lacks.
-    FollowerBehind {
-        /// The follower.
-        follower: NodeId,
-        /// How many durable entries it lacks.
-        entries: u64,
-    },
-    /// The leader answered a write that is in its log already, without doing it again.
-    RecognisedRetry {
-        /// The client.
-        client: NodeId,
-        /// Where the write stands.
-        index: LogIndex,
-    },
-    /// The leader passed over a write whose client has gone on to a later one.
-    IgnoredStaleWrite {
-        /// The client.
-        client: NodeId,
-        /// Its call.
-        call: Call,
-    },
-    /// A follower refused a write.
-    RefusedWrite {
-        /// The client.
-        client: NodeId,
-    },
-    /// A client sent a call once more.
-    Retried {
-        /// The call.
-        call: Call,
-        /// Where it went.
-        to: NodeId,
-    },
-    /// A client has had no answer in time, and waits no longer.
-    GaveUp {
-        /// The call.
-        call: Call,
-    },
-    /// A client passed over an answer to a call that it has given up, or that was answered already.
-    LateAnswer {
-        /// The call.
-        call: Call,
-        /// Who answered.
-        by: NodeId,
-    },
-    /// The leader has waited for confirmations for too long, and acknowledges alone from here on.
-    FellBack {
-        /// How many entries waited.
-        entries: u64,
-    },
-    /// Enough followers have caught up with a leader that acknowledged alone: it waits for confirmations again.
-    WaitsAgain {
-        /// After this entry.
-        from: LogIndex,
-    },
-    /// The leader refused a write, since too many wait for confirmations.
-    RefusedWriteInWait {
-        /// The client.
-        client: NodeId,
-    },
-    /// A member has heard nothing of a leader for too long, and stands for election.
-    Stands {
-        /// In this epoch.
-        epoch: Epoch,
-    },
-    /// A member votes for another.
-    Votes {
-        /// For whom.
-        candidate: NodeId,
-        /// In which epoch.
-        epoch: Epoch,
-    },
-    /// A member has been elected, and leads.
-    Elected {
-        /// In which epoch.
-        epoch: Epoch,
-        /// How many have voted for it, itself with them; 1 where an arbiter has appointed it.
-        votes: u64,
-    },
-    /// A member follows a new leader.
-    Follows {
-        /// Whom.
-        leader: NodeId,
-        /// In which epoch.
-        epoch: Epoch,
-    },
-    /// A leader leads no more.
-    SteppedDown {
-        /// It has heard of this epoch; or this is its own, and it has heard no majority for too long.
-        epoch: Epoch,
-    },
-    /// A follower has cut off what its leader's log does not have.
-    Rewound {
-        /// After this entry.
-        to: LogIndex,
-        /// How many.
-        entries: u64,
-    },
-    /// A replica lets a read wait until it has applied what the reader has seen.
-    LetReadWait {
-        /// The client.
-        client: NodeId,
-        /// What it waits for.
-        position: LogIndex,
-    },
-    /// A replica has told a reader that it has not got as far as the reader has seen.
-    TooFarBehind {
-        /// The client.
-        client: NodeId,
-        /// How far that is.
-        position: LogIndex,
-    },
-    /// A client's own follower has kept it waiting, and it reads at the next one from here on.
-    MovedOn {
-        /// The follower that it has left.
-        from: NodeId,
-    },
-    /// An arbiter has heard nothing of a leader for too long, and takes it for dead.
-    DeclaredDead {
-        /// The leader.
-        leader: NodeId,
-        /// For how long.
-        silent: Span,
-    },
-    /// An arbiter has chosen a leader.
-    Appointed {
-        /// Whom.
-        leader: NodeId,
-        /// For which epoch.
-        epoch: Epoch,
-    },
-    /// An arbiter lets nobody lead: too few replicas have answered, or one that may have what was acknowledged has not.
-    ChoseNobody {
-        /// How many have answered.
-        answers: u64,
-    },
-    /// The store of tokens has not answered a client in time: it goes on without.
-    StoreSilent {
-        /// The call that waited.
-        call: Call,
-    },
-    /// A replica has dropped the beginning of its log.
-    DroppedLog {
-        /// Up to this entry.
-        to: LogIndex,
-    },
-    /// A replica has dropped what a follower needs of its log, since the log had become too long.
-    LostSlot {
-        /// The follower.
-        follower: NodeId,
-    },
-    /// A replica makes a copy of its state for another, or goes on with one.
-    MakesCopy {
-        /// For whom.
-        follower: NodeId,
-        /// As of this entry.
-        of: LogIndex,
-        /// So many parts have come there already.
-        parts: u64,
-    },
-    /// A follower lacks what the log of whom it follows has no more, and wants a copy of the state.
-    WantsCopy {
-        /// So many parts of one are here already.
-        parts: u64,
-    },
-    /// A replica has put a copy of another's state in the place of all that it had.
-    TookCopy {
-        /// As of this entry.
-        at: LogIndex,
-    },
-    /// A follower has left whom it followed, which is silent, or has gone back there.
-    TurnedTo {
-        /// Whom it follows now.
-        upstream: NodeId,
-    },
-    /// A leader takes no more writes, and waits until another has everything and can lead.
-    HandsOver {
-        /// Which.
-        to: NodeId,
-    },
-    /// That one has not caught up in time, and the leader goes on.
-    KeepsLeading {
-        /// Who was to lead.
-        to: NodeId,
-    },
-    /// A follower has parked writes that it cuts off, since its leader does not have them.
-    Parked {
-        /// How many are safe in its parking place.
-        entries: u64,
-        /// How many had no room there, and are gone.
-        thrown_away: u64,
-    },
-    /// A replica has cancelled a read that took long, since it was blocking replication.
-    CancelledRead {
-        /// Whose it was.
-        client: NodeId,
-    },
-    /// An outside store refused what a leader writes: it has seen the token of a later one.
-    RefusedToken {
-        /// The leader.
-        leader: NodeId,
-        /// Its epoch.
-        epoch: Epoch,
-    },
-    /// An outside store took what a leader writes, though a later one has written already: it checks no tokens.
-    TookFromPast {
-        /// The leader.
-        leader: NodeId,
-        /// Its epoch.
-        epoch: Epoch,
-    },
-    /// An arbiter has the power of a leader switched that it takes for dead, to make sure of it.
-    Shoots {
-        /// The leader.
-        leader: NodeId,
-    },
-    /// A member has heard nothing of a leader for too long, and asks who would vote for it.
-    AsksFirst {
-        /// In this epoch, should it begin.
-        epoch: Epoch,
-    },
-    /// An arbiter lets nobody lead, though enough have answered: who could lead must not, or is too far behind.
-    NobodyFit {
-        /// How many have answered.
-        answers: u64,
-    },
-}
-
-kinds! {
-    Note:
-    "recovered" => Self::Recovered { .. },
-    "dropped-torn-tail" => Self::DroppedTornTail { .. },
-    "asked-for-missing" => Self::AskedForMissing { .. },
-    "catching-up" => Self::CatchingUp { .. },
-    "caught-up" => Self::CaughtUp { .. },
-    "ignored-repeated-entries" => Self::IgnoredRepeatedEntries { .. },
-    "ignored-stale-leader" => Self::IgnoredStaleLeader { .. },
-    "follower-behind" => Self::FollowerBehind { .. },
-    "recognised-retry" => Self::RecognisedRetry { .. },
-    "ignored-stale-write" => Self::IgnoredStaleWrite { .. },
-    "refused-write" => Self::RefusedWrite { .. },
-    "retried" => Self::Retried { .. },
-    "gave-up" => Self::GaveUp { .. },
-    "late-answer" => Self::LateAnswer { .. },
-    "fell-back" => Self::FellBack { .. },
-    "waits-again" => Self::WaitsAgain { .. },
-    "refused-write-in-wait" => Self::RefusedWriteInWait { .. },
-    "stands" => Self::Stands { .. },
-    "votes" => Self::Votes { .. },
-    "elected" => Self::Elected { .. },
-    "follows" => Self::Follows { .. },
-    "stepped-down" => Self::SteppedDown { .. },
-    "rewound" => Self::Rewound { .. },
-    "let-read-wait" => Self::LetReadWait { .. },
-    "too-far-behind" => Self::TooFarBehind { .. },
-    "moved-on" => Self::MovedOn { .. },
-    "declared-dead" => Self::DeclaredDead { .. },
-    "appointed" => Self::Appointed { .. },
-    "chose-nobody" => Self::ChoseNobody { .. },
-    "store-silent" => Self::StoreSilent { .. },
-    "dropped-log" => Self::DroppedLog { .. },
-    "lost-slot" => Self::LostSlot { .. },
-    "makes-copy" => Self::MakesCopy { .. },
-    "wants-copy" => Self::WantsCopy { .. },
-    "took-copy" => Self::TookCopy { .. },
-    "turned-to" => Self::TurnedTo { .. },
-    "hands-over" => Self::HandsOver { .. },
-    "keeps-leading" => Self::KeepsLeading { .. },
-    "parked" => Self::Parked { .. },
-    "cancelled-read" => Self::CancelledRead { .. },
-    "refused-token" => Self::RefusedToken { .. },
-    "took-from-past" => Self::TookFromPast { .. },
-    "shoots" => Self::Shoots { .. },
-    "asks-first" => Self::AsksFirst { .. },
-    "nobody-fit" => Self::NobodyFit { .. },
-}
+notes!(
+    /// An event. It prints as a sentence without its subject, which is the node: `caught up at entry 17`.
+    #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
+    pub enum Note {
+        /// A replica came up, recovered, and serves.
+        #[kind = "recovered"]
+        Recovered {
+            /// The last entry of its log.
+            last: LogIndex,
+            /// Entries that its engine lacked, and that were applied again.
+            replayed: u64,
+        },
+        DroppedTornTail,
+        AskedForMissing,
+        /// A follower is being sent what it lacks.
+        #[kind = "catching-up"]
+        CatchingUp {
+            /// After this entry.
+            from: LogIndex,
+            /// Up to this one.
+            to: LogIndex,
+        },
+        /// A follower has made durable what it was found to lack.
+        #[kind = "caught-up"]
+        CaughtUp {
+            /// The last entry of it.
+            at: LogIndex,
+        },
+        /// A follower passed over entries that it has already.
+        #[kind = "ignored-repeated-entries"]
+        IgnoredRepeatedEntries {
+            /// The last of them.
+            last: LogIndex,
+        },
+        /// A follower passed over what a leader of an earlier reign says.
+        #[kind = "ignored-stale-leader"]
+        IgnoredStaleLeader {
+            /// The reign.
+            epoch: Epoch,
+        },
+        /// The leader has learnt that a follower is behind, and ships what it lacks.
+        #[kind = "follower-behind"]
+        FollowerBehind {
+            /// The follower.
+            follower: NodeId,
+            /// How many durable entries it lacks.
+            entries: u64,
+        },
+        RecognisedRetry,
+        IgnoredStaleWrite,
+        /// A follower refused a write.
+        #[kind = "refused-write"]
+        RefusedWrite {
+            /// The client.
+            client: NodeId,
+        },
+        Retried,
+        GaveUp,
+        LateAnswer,
+        /// The leader has waited for confirmations for too long, and acknowledges alone from here on.
+        #[kind = "fell-back"]
+        FellBack {
+            /// How many entries waited.
+            entries: u64,
+        },
+        /// Enough followers have caught up with a leader that acknowledged alone: it waits for confirmations again.
+        #[kind = "waits-again"]
+        WaitsAgain {
+            /// After this entry.
+            from: LogIndex,
+        },
+        RefusedWriteInWait,
+        /// A member has heard nothing of a leader for too long, and stands for election.
+        #[kind = "stands"]
+        Stands {
+            /// In this epoch.
+            epoch: Epoch,
+        },
+        /// A member votes for another.
+        #[kind = "votes"]
+        Votes {
+            /// For whom.
+            candidate: NodeId,
+            /// In which epoch.
+            epoch: Epoch,
+        },
+        /// A member has been elected, and leads.
+        #[kind = "elected"]
+        Elected {
+            /// In which epoch.
+            epoch: Epoch,
+            /// How many have voted for it, itself with them; 1 where an arbiter has appointed it.
+            votes: u64,
+        },
+        /// A member follows a new leader.
+        #[kind = "follows"]
+        Follows {
+            /// Whom.
+            leader: NodeId,
+            /// In which epoch.
+            epoch: Epoch,
+        },
+        /// A leader leads no more.
+        #[kind = "stepped-down"]
+        SteppedDown {
+            /// It has heard of this epoch; or this is its own, and it has heard no majority for too long.
+            epoch: Epoch,
+        },
+        Rewound,
+        /// A replica lets a read wait until it has applied what the reader has seen.
+        #[kind = "let-read-wait"]
+        LetReadWait {
+            /// The client.
+            client: NodeId,
+            /// What it waits for.
+            position: LogIndex,
+        },
+        /// A replica has told a reader that it has not got as far as the reader has seen.
+        #[kind = "too-far-behind"]
+        TooFarBehind {
+            /// The client.
+            client: NodeId,
+            /// How far that is.
+            position: LogIndex,
+        },
+        /// A client's own follower has kept it waiting, and it reads at the next one from here on.
+        #[kind = "moved-on"]
+        MovedOn {
+            /// The follower that it has left.
+            from: NodeId,
+        },
+        /// An arbiter has heard nothing of a leader for too long, and takes it for dead.
+        #[kind = "declared-dead"]
+        DeclaredDead {
+            /// The leader.
+            leader: NodeId,
+            /// For how long.
+            silent: Span,
+        },
+        /// An arbiter has chosen a leader.
+        #[kind = "appointed"]
+        Appointed {
+            /// Whom.
+            leader: NodeId,
+            /// For which epoch.
+            epoch: Epoch,
+        },
+        /// An arbiter lets nobody lead: too few replicas have answered, or one that may have what was acknowledged has not.
+        #[kind = "chose-nobody"]
+        ChoseNobody {
+            /// How many have answered.
+            answers: u64,
+        },
+        /// The store of tokens has not answered a client in time: it goes on without.
+        #[kind = "store-silent"]
+        StoreSilent {
+            /// The call that waited.
+            call: Call,
+        },
+        /// A replica has dropped the beginning of its log.
+        #[kind = "dropped-log"]
+        DroppedLog {
+            /// Up to this entry.
+            to: LogIndex,
+        },
+        /// A replica has dropped what a follower needs of its log, since the log had become too long.
+        #[kind = "lost-slot"]
+        LostSlot {
+            /// The follower.
+            follower: NodeId,
+        },
+        /// A replica makes a copy of its state for another, or goes on with one.
+        #[kind = "makes-copy"]
+        MakesCopy {
+            /// For whom.
+            follower: NodeId,
+            /// As of this entry.
+            of: LogIndex,
+            /// So many parts have come there already.
+            parts: u64,
+        },
+        /// A follower lacks what the log of whom it follows has no more, and wants a copy of the state.
+        #[kind = "wants-copy"]
+        WantsCopy {
+            /// So many parts of one are here already.
+            parts: u64,
+        },
+        /// A replica has put a copy of another's state in the place of all that it had.
+        #[kind = "took-copy"]
+        TookCopy {
+            /// As of this entry.
+            at: LogIndex,
+        },
+        /// A follower has left whom it followed, which is silent, or has gone back there.
+        #[kind = "turned-to"]
+        TurnedTo {
+            /// Whom it follows now.
+            upstream: NodeId,
+        },
+        /// A leader takes no more writes, and waits until another has everything and can lead.
+        #[kind = "hands-over"]
+        HandsOver {
+            /// Which.
+            to: NodeId,
+        },
+        /// That one has not caught up in time, and the leader goes on.
+        #[kind = "keeps-leading"]
+        KeepsLeading {
+            /// Who was to lead.
+            to: NodeId,
+        },
+        /// A follower has parked writes that it cuts off, since its leader does not have them.
+        #[kind = "parked"]
+        Parked {
+            /// How many are safe in its parking place.
+            entries: u64,
+            /// How many had no room there, and are gone.
+            thrown_away: u64,
+        },
+        /// A replica has cancelled a read that took long, since it was blocking replication.
+        #[kind = "cancelled-read"]
+        CancelledRead {
+            /// Whose it was.
+            client: NodeId,
+        },
+        /// An outside store refused what a leader writes: it has seen the token of a later one.
+        #[kind = "refused-token"]
+        RefusedToken {
+            /// The leader.
+            leader: NodeId,
+            /// Its epoch.
+            epoch: Epoch,
+        },
+        /// An outside store took what a leader writes, though a later one has written already: it checks no tokens.
+        #[kind = "took-from-past"]
+        TookFromPast {
+            /// The leader.
+            leader: NodeId,
+            /// Its epoch.
+            epoch: Epoch,
+        },
+        /// An arbiter has the power of a leader switched that it takes for dead, to make sure of it.
+        #[kind = "shoots"]
+        Shoots {
+            /// The leader.
+            leader: NodeId,
+        },
+        /// A member has heard nothing of a leader for too long, and asks who would vote for it.
+        #[kind = "asks-first"]
+        AsksFirst {
+            /// In this epoch, should it begin.
+            epoch: Epoch,
+        },
+        /// An arbiter lets nobody lead, though enough have answered: who could lead must not, or is too far behind.
+        #[kind = "nobody-fit"]
+        NobodyFit {
+            /// How many have answered.
+            answers: u64,
+        },
+    }
+);
 
 impl Note {
     /// The sentence, with nodes called as `name` says.
@@ -495,11 +439,5 @@ impl Note {
                 )
             }
         }
-    }
-}
-
-impl fmt::Display for Note {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.sentence(|node| node))
     }
 }

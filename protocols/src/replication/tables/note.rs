@@ -9,99 +9,81 @@ use super::kind::Unsafe;
 use super::record::Record;
 use super::statement::Name;
 use crate::replication::log::{Call, LogIndex};
-use crate::replication::vocabulary::{self, kinds};
+use crate::replication::notes::notes;
+use crate::replication::vocabulary;
 
 /// The longest record that a note quotes whole, in characters.
 const QUOTED_CHARS_MAX: usize = 160;
 
-/// An event. It prints as a sentence without its subject, which is the node.
-#[derive(Clone, Debug, PartialEq, Eq, Hash)]
-pub enum Note {
-    /// A replica came up, recovered, and serves.
-    Recovered {
-        /// The last transaction that it has.
-        position: LogIndex,
-    },
-    /// The leader has logged a transaction.
-    Logged {
-        /// Its place.
-        position: LogIndex,
-        /// What the log holds of it.
-        record: Arc<Record>,
-        /// How many bytes that takes.
-        bytes: u64,
-    },
-    /// The leader has logged rows, since statements would not do.
-    LoggedRows {
-        /// Why.
-        unsafe_for: Unsafe,
-    },
-    /// A replica refused a transaction.
-    Refused {
-        /// Whose.
-        client: NodeId,
-        /// Why.
-        why: Arc<str>,
-    },
-    /// The leader passed over a transaction that it has seen, or whose client has gone on.
-    IgnoredCopy {
-        /// The client.
-        client: NodeId,
-        /// Its call.
-        call: Call,
-    },
-    /// A follower has executed a transaction of its own, of which nobody else will hear.
-    WroteForItself {
-        /// Whose.
-        client: NodeId,
-    },
-    /// A follower's row was not what the leader's was.
-    Conflict {
-        /// In this table.
-        table: Name,
-        /// Whether it gave way to the leader's.
-        gave_way: bool,
-    },
-    /// A follower has missed something, and asks for it.
-    AskedForMissing {
-        /// After this transaction.
-        after: LogIndex,
-    },
-    /// The leader no longer has what a follower lacks.
-    LostFollower {
-        /// The follower.
-        follower: NodeId,
-        /// The log begins after this transaction.
-        oldest: LogIndex,
-    },
-    /// A client has had no answer in time, and waits no longer.
-    GaveUp {
-        /// The call.
-        call: Call,
-    },
-    /// A client passed over an answer to a call that it has given up.
-    LateAnswer {
-        /// The call.
-        call: Call,
-        /// Who answered.
-        by: NodeId,
-    },
-}
-
-kinds! {
-    Note:
-    "recovered" => Self::Recovered { .. },
-    "logged" => Self::Logged { .. },
-    "logged-rows" => Self::LoggedRows { .. },
-    "refused" => Self::Refused { .. },
-    "ignored-copy" => Self::IgnoredCopy { .. },
-    "wrote-for-itself" => Self::WroteForItself { .. },
-    "conflict" => Self::Conflict { .. },
-    "asked-for-missing" => Self::AskedForMissing { .. },
-    "lost-follower" => Self::LostFollower { .. },
-    "gave-up" => Self::GaveUp { .. },
-    "late-answer" => Self::LateAnswer { .. },
-}
+notes!(
+    /// An event. It prints as a sentence without its subject, which is the node.
+    #[derive(Clone, Debug, PartialEq, Eq, Hash)]
+    pub enum Note {
+        /// A replica came up, recovered, and serves.
+        #[kind = "recovered"]
+        Recovered {
+            /// The last transaction that it has.
+            position: LogIndex,
+        },
+        /// The leader has logged a transaction.
+        #[kind = "logged"]
+        Logged {
+            /// Its place.
+            position: LogIndex,
+            /// What the log holds of it.
+            record: Arc<Record>,
+            /// How many bytes that takes.
+            bytes: u64,
+        },
+        /// The leader has logged rows, since statements would not do.
+        #[kind = "logged-rows"]
+        LoggedRows {
+            /// Why.
+            unsafe_for: Unsafe,
+        },
+        /// A replica refused a transaction.
+        #[kind = "refused"]
+        Refused {
+            /// Whose.
+            client: NodeId,
+            /// Why.
+            why: Arc<str>,
+        },
+        /// The leader passed over a transaction that it has seen, or whose client has gone on.
+        #[kind = "ignored-copy"]
+        IgnoredCopy {
+            /// The client.
+            client: NodeId,
+            /// Its call.
+            call: Call,
+        },
+        /// A follower has executed a transaction of its own, of which nobody else will hear.
+        #[kind = "wrote-for-itself"]
+        WroteForItself {
+            /// Whose.
+            client: NodeId,
+        },
+        /// A follower's row was not what the leader's was.
+        #[kind = "conflict"]
+        Conflict {
+            /// In this table.
+            table: Name,
+            /// Whether it gave way to the leader's.
+            gave_way: bool,
+        },
+        AskedForMissing,
+        /// The leader no longer has what a follower lacks.
+        #[kind = "lost-follower"]
+        LostFollower {
+            /// The follower.
+            follower: NodeId,
+            /// The log begins after this transaction.
+            oldest: LogIndex,
+        },
+        GaveUp,
+        LateAnswer,
+    }
+);
 
 impl Note {
     /// The sentence, with nodes called as `name` says.
@@ -160,11 +142,5 @@ fn shorten(text: &str) -> String {
     match text.char_indices().nth(QUOTED_CHARS_MAX) {
         Some((end, _)) => format!("{}…", &text[..end]),
         None => text.to_owned(),
-    }
-}
-
-impl fmt::Display for Note {
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.pad(&self.sentence(|node| node))
     }
 }
