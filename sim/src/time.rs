@@ -95,8 +95,16 @@ impl Span {
         Self(self.0 - self.0 % smaller_unit.0)
     }
 
-    /// The days, hours, minutes and remainder of a long span as text, without the parts that are zero.
-    fn long_text(self) -> String {
+    /// Writes the span in days, hours and minutes, omitting the parts that are zero.
+    /// `format_remainder` writes what is left below a minute, or a span of zero.
+    ///
+    /// ```
+    /// # use seedbed_sim::Span;
+    /// let text = |secs| Span::from_secs(secs).clock_text(|remainder| remainder.to_string());
+    /// assert_eq!(text(90), "1 min 30 s");
+    /// assert_eq!(text(90_000), "1 d 1 h");
+    /// ```
+    pub fn clock_text(self, format_remainder: impl FnOnce(Self) -> String) -> String {
         const MINUTE_NANOS: u64 = 60_000_000_000;
         let minutes = self.0 / MINUTE_NANOS;
         let part = |count: u64, unit: &str| (count > 0).then(|| format!("{count} {unit}"));
@@ -105,7 +113,7 @@ impl Span {
             part(minutes / (24 * 60), "d"),
             part(minutes / 60 % 24, "h"),
             part(minutes % 60, "min"),
-            (remainder != Self::ZERO).then(|| remainder.to_string()),
+            (remainder != Self::ZERO || minutes == 0).then(|| format_remainder(remainder)),
         ];
         Vec::from_iter(parts.into_iter().flatten()).join(" ")
     }
@@ -131,7 +139,7 @@ impl AddAssign for Span {
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if *self >= Self::LONG {
-            return f.pad(&self.long_text());
+            return f.pad(&self.clock_text(|remainder| remainder.to_string()));
         }
         let (unit_nanos, unit) = match self.0 {
             0..1_000 => (1, "ns"),

@@ -1,5 +1,7 @@
 //! Ticks on a time axis: round steps and exact labels. The lab and the pictures share them.
 
+use seedbed_sim::Span;
+
 const MILLISECOND_NANOS: u64 = 1_000_000;
 const SECOND_NANOS: u64 = 1_000 * MILLISECOND_NANOS;
 const MINUTE_NANOS: u64 = 60 * SECOND_NANOS;
@@ -45,21 +47,7 @@ pub fn decimal_label(nanos: u64) -> String {
 
 /// A time to the nanosecond in days, hours and minutes, without the parts that are zero: `5 min`, `1 d 6 h`, `6 h 12.5 ms`.
 pub fn clock_label(nanos: u64) -> String {
-    let minutes = nanos / MINUTE_NANOS;
-    let mut parts: Vec<String> = [
-        (nanos / DAY_NANOS, "d"),
-        (minutes / 60 % 24, "h"),
-        (minutes % 60, "min"),
-    ]
-    .into_iter()
-    .filter(|(count, _)| *count > 0)
-    .map(|(count, unit)| format!("{count} {unit}"))
-    .collect();
-    let remainder = nanos % MINUTE_NANOS;
-    if remainder > 0 || parts.is_empty() {
-        parts.push(decimal_label(remainder));
-    }
-    parts.join(" ")
+    Span::from_nanos(nanos).clock_text(|remainder| decimal_label(remainder.as_nanos()))
 }
 
 #[cfg(test)]
