@@ -321,6 +321,35 @@ fn a_restarted_follower_that_still_has_the_write_in_its_log_does_not_blame_its_d
 }
 
 #[test]
+fn the_summary_of_a_loss_does_not_depend_on_the_words_in_its_key() {
+    for key in ["order", "endpoint"] {
+        let keys = [format!("step.1.key={key}"), format!("step.2.key={key}")];
+        let case = Case::new("lag/lost-write", &[&keys[0], &keys[1]]);
+        let summary = &case.incident("lost write").summary;
+        assert!(summary.starts_with("in the end, "), "{summary}");
+    }
+}
+
+#[test]
+fn an_unnecessary_fault_is_marked_once_whatever_the_wording_of_its_statement() {
+    let case = Case::new("failover/split-brain", &[]);
+    let incident = case.incident("split brain");
+    let mut explanation = case.trace(incident);
+    for statement in &mut explanation.cause {
+        statement.text.make_ascii_uppercase();
+    }
+    for _ in 0..2 {
+        let (variant, run) = (&case.variant, &*case.run);
+        why::confirm(variant, SEED, run, incident, &mut explanation, &|_, _| true);
+        let marks = explanation
+            .cause
+            .iter()
+            .flat_map(|it| it.text.matches("also occurs without it"));
+        assert_eq!(marks.count(), 1, "{:?}", explanation.cause);
+    }
+}
+
+#[test]
 fn a_suggestion_counts_the_tables_of_the_file_as_it_was_written() {
     let case = Case::new(
         "ddia/5-3",

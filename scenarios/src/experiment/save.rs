@@ -7,7 +7,7 @@ use crate::bounds::{Bound, Subject};
 use crate::file::model::ExpectedVerdict;
 use crate::file::write::bound::limit;
 use crate::file::write::text::comment;
-use crate::report::{Report, replay_command};
+use crate::report::{Report, shell_word};
 use crate::session::Session;
 use crate::visible;
 
@@ -66,7 +66,7 @@ impl Variant {
                 "Seed {seed}, digest {digest}. The expectations are those that this seed meets."
             ),
         );
-        let command = replay_command(path, seed).replacen("explore", "run", 1);
+        let command = format!("seedbed run {} --seed {seed}", shell_word(path));
         format!("{header}{HEADER_END}{}\n\n{body}", visible::line(&command))
     }
 

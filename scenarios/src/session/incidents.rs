@@ -172,13 +172,13 @@ impl Collector<'_> {
 /// A finding's summary, reworded where it would mislead at the incident's moment.
 fn summary(run: &Recording<'_>, finding: &AnomalyView, moment: Moment<'_>) -> String {
     // Some checkers describe a result that comes long after the incident.
-    let is_early = moment.event.at < finding.at && !finding.summary.contains(" end");
+    let is_early = moment.event.at < finding.at;
     let divergent_keys = run.evidence.divergence().map_or(0, |it| it.keys);
     match checker_name(&finding.guarantee) {
         "convergence" if divergent_keys > 1 => {
             format!("the replicas ended with different values of {divergent_keys} keys")
         }
-        "durability" | "convergence" | "no-duplicated-effect" if is_early => {
+        "durability" | "no-duplicated-effect" if is_early => {
             format!("in the end, {}", finding.summary)
         }
         "no-sibling-explosion" if is_early => format!("later, {}", finding.summary),

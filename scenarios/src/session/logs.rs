@@ -108,8 +108,8 @@ pub(super) fn section<P: Hosted>(
 struct ReplicaLog {
     node: NodeId,
     name: String,
-    /// `leads`, `follows` or `down`.
-    standing: &'static str,
+    /// `None` while the replica is down.
+    role: Option<Role>,
     status: LogStatus,
     /// The latest leader, by its label; empty where nobody leads.
     leader: String,
@@ -139,15 +139,10 @@ fn replica_log<P: Hosted>(
     } else {
         log_of(core, id)?
     };
-    let standing = match core.world.process(id).map(|process| process.status().role) {
-        None => "down",
-        Some(Role::Leader) => "leads",
-        Some(_) => "follows",
-    };
     Some(ReplicaLog {
         node: id,
         name: plan.names[id.index()].clone(),
-        standing,
+        role: core.world.process(id).map(|process| process.status().role),
         status,
         leader: String::new(),
         astray: Vec::new(),
@@ -158,7 +153,7 @@ fn replica_log<P: Hosted>(
 fn compare_with_leader(logs: &mut [ReplicaLog], leader: Option<&str>) {
     let leads = |it: &&ReplicaLog| match leader {
         Some(name) => it.name == name,
-        None => it.standing == "leads",
+        None => it.role == Some(Role::Leader),
     };
     let Some(leader) = logs.iter().find(leads).cloned() else {
         return;
@@ -235,7 +230,12 @@ fn rows(log: &ReplicaLog, epochs: &[u64]) -> Vec<RowView> {
     let mut parts: Vec<PartView> = agreed.map(|stretch| held(&stretch)).collect();
     let astray = log.astray.iter();
     parts.extend(astray.map(|it| part(PartKind::Wrong, it, it.epoch.to_string())));
-    let mut rows = vec![row(&log.name, log.standing.to_owned(), parts)];
+    let standing = match log.role {
+        None => "down",
+        Some(Role::Leader) => "leads",
+        Some(_) => "follows",
+    };
+    let mut rows = vec![row(&log.name, standing.to_owned(), parts)];
     let unnamed = |kind, stretches: &[Stretch]| -> Vec<PartView> {
         let parts = stretches.iter().map(|it| part(kind, it, String::new()));
         parts.collect()
@@ -372,7 +372,7 @@ mod tests {
         ReplicaLog {
             node: NodeId(0),
             name: name.to_owned(),
-            standing: "follows",
+            role: Some(Role::Follower),
             status: LogStatus {
                 holds: log(epochs),
                 ..LogStatus::default()

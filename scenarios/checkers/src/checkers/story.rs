@@ -264,6 +264,11 @@ pub(super) fn left_behind(operation: &Operation) -> String {
 
 /// `the write of "a"`, `the delete`.
 pub fn the_update(operation: &Operation) -> String {
+    format!("the {}", update_noun(operation))
+}
+
+/// Names an update without an article: `write of "a"`, `delete`.
+pub fn update_noun(operation: &Operation) -> String {
     describe_update(operation, &abbreviate)
 }
 
@@ -274,31 +279,38 @@ pub(super) fn quote_update(operation: &Operation) -> String {
 
 /// `their own write of "a"`.
 pub(super) fn their_own(update: &Operation) -> String {
-    quote_update(update).replacen("the", "their own", 1)
+    let format = StoryFormat::new(Clock::Times, []);
+    format!(
+        "their own {}",
+        describe_update(update, &|value| format.quote(value))
+    )
 }
 
 /// [`quote_update`] as part of a story.
 pub(super) fn quote_update_in(operation: &Operation, format: &StoryFormat<'_>) -> String {
-    describe_update(operation, &|value| format.quote(value))
+    format!(
+        "the {}",
+        describe_update(operation, &|value| format.quote(value))
+    )
 }
 
 fn describe_update(operation: &Operation, quote: &dyn Fn(&Value) -> String) -> String {
     match &operation.function {
-        Function::Write(value) => format!("the write of {}", quote(value)),
-        Function::CompareAndSet { new, .. } => format!("the compare-and-set to {}", quote(new)),
-        Function::Append(value) => format!("the append of {}", quote(value)),
-        Function::Add(amount) => format!("the addition of {amount}"),
-        Function::Insert(element) => format!("the insertion of {}", quote(element)),
-        Function::Remove(element) => format!("the removal of {}", quote(element)),
-        Function::Enqueue(element) => format!("the enqueueing of {}", quote(element)),
-        Function::Create(value) => format!("the creation of {}", quote(value)),
-        Function::Execute(text) => format!("the execution of {}", quote(text)),
+        Function::Write(value) => format!("write of {}", quote(value)),
+        Function::CompareAndSet { new, .. } => format!("compare-and-set to {}", quote(new)),
+        Function::Append(value) => format!("append of {}", quote(value)),
+        Function::Add(amount) => format!("addition of {amount}"),
+        Function::Insert(element) => format!("insertion of {}", quote(element)),
+        Function::Remove(element) => format!("removal of {}", quote(element)),
+        Function::Enqueue(element) => format!("enqueueing of {}", quote(element)),
+        Function::Create(value) => format!("creation of {}", quote(value)),
+        Function::Execute(text) => format!("execution of {}", quote(text)),
         Function::Delete
         | Function::Read
         | Function::Contains(_)
         | Function::Dequeue
         | Function::Acquire
-        | Function::Release => format!("the {}", operation.function.name()),
+        | Function::Release => operation.function.name().to_owned(),
     }
 }
 

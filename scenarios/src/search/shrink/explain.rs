@@ -9,6 +9,7 @@ use super::design::{Other, others};
 use super::lab::Goal;
 use super::settings::unusual;
 use crate::checkers::story::{quote_or_nothing, shorten};
+use crate::families::Ability;
 use crate::file::Part;
 use crate::file::model::{ChangeAction, Routing, Scenario, Step, When};
 use crate::history::{Function, Operation};
@@ -219,10 +220,11 @@ impl Told<'_> {
         // Whoever reads there by themselves follows it when it changes.
         let is_usual = client.routing == Routing::Leader;
         at_leader.steps[step].replica = (!is_usual).then(|| self.scenario.leader());
-        let has_one_leader = self.scenario.cluster.protocol.family().numbered_name(0) == "leader";
+        let family = self.scenario.cluster.protocol.family();
+        let can_read_at_leader = family.refuses(Ability::Routing).is_none();
         self.holds(&at_leader)
             .then(|| match at_leader.steps[step].replica {
-                _ if has_one_leader => "if the read goes to the leader".to_owned(),
+                _ if can_read_at_leader => "if the read goes to the leader".to_owned(),
                 Some(replica) => format!("if the read goes to {}", self.name(replica)),
                 None => "if the client chooses the replica".to_owned(),
             })

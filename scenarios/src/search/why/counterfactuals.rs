@@ -2,7 +2,7 @@
 
 use seedbed_sim::{EventId, Fault, Instant, Kind, MessageName, Seed};
 
-use super::narrative::{Narrative, fault_statement, plain, time};
+use super::narrative::{Narrative, plain, time};
 use super::{Progress, investigate};
 use crate::checkers::story::quote_or_nothing;
 use crate::experiment::Variant;
@@ -30,8 +30,8 @@ struct Candidate {
     /// The start of a sentence: `With routing = leader`.
     condition: String,
     scenario: Scenario,
-    /// The statement in the cause that this change tests. Such a change is reported even if it does not help.
-    suspicion: Option<String>,
+    /// The index of the statement in the cause that this change tests. Such a change is reported even if it does not help.
+    suspicion: Option<usize>,
 }
 
 /// What a rerun showed, as the rest of a sentence.
@@ -102,18 +102,20 @@ pub fn confirm(
                     helpful.push(candidate.scenario);
                     break;
                 }
-                Some(Effect::Persists(result)) if candidate.suspicion.is_some() => {
-                    for statement in explanation
-                        .cause
-                        .iter_mut()
-                        .filter(|it| Some(&it.text) == candidate.suspicion.as_ref())
-                    {
-                        statement.text +=
-                            &format!(" The {} also occurs without it.", incident.title);
+                Some(Effect::Persists(result)) => {
+                    let Some(index) = candidate.suspicion else {
+                        continue;
+                    };
+                    if let Some(statement) = explanation.cause.get_mut(index) {
+                        statement.text = format!(
+                            "{} The {} also occurs without it.",
+                            narrative.cause_text(index),
+                            incident.title
+                        );
                     }
                     statements.push(plain(format!("{}, {result}.", candidate.condition)));
                 }
-                _ => {}
+                None => {}
             }
         }
     }
@@ -313,7 +315,7 @@ fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
         .filter(|it| it.from <= narrative.incident.at);
     let mut removed = Vec::new();
     let mut candidates = Vec::new();
-    for fault in narrative.suspects.iter().copied().chain(earlier) {
+    for fault in narrative.suspects.iter().map(|it| it.fault).chain(earlier) {
         // The run lists a partition by its sides, where the scenario may give only its shape.
         let is_source = |it: &Fault| {
             *it == fault.fault
@@ -339,11 +341,11 @@ fn without_faults(narrative: &Narrative<'_>, seed: Seed) -> Vec<Candidate> {
         candidates.push(Candidate {
             condition: format!("Without \"{}\"{others} at {}", fault.what, time(fault.from)),
             scenario,
-            suspicion: narrative.suspects.contains(&fault).then(|| {
-                run.session
-                    .labels()
-                    .annotate(fault_statement(fault), fault.from)
-            }),
+            suspicion: narrative
+                .suspects
+                .iter()
+                .find(|it| it.fault == fault)
+                .map(|it| it.statement),
         });
     }
     candidates

@@ -2,7 +2,7 @@
 
 use seedbed_sim::{Instant, NodeId, Span};
 
-use crate::checkers::story::{object, quote_or_nothing, the_update};
+use crate::checkers::story::{object, quote_or_nothing, the_update, update_noun};
 use crate::history::{Completion, Function, Operation, OperationId};
 use crate::session::evidence::{Recording, ValueChange, is_counter};
 use crate::trace::{TraceEvent, What};
@@ -20,10 +20,17 @@ pub(super) struct Narrative<'a> {
     /// The send of the message that came too late, for a rerun to test.
     pub(super) late_message: Option<TraceEvent>,
     /// The faults that were mentioned, for reruns to test first.
-    pub(super) suspects: Vec<&'a FaultView>,
+    pub(super) suspects: Vec<Suspect<'a>>,
     cause: Vec<StatementView>,
     /// In order of importance: a long story loses its last entries.
     story: Vec<(TraceEvent, String)>,
+}
+
+/// A fault that the cause mentions.
+pub(super) struct Suspect<'a> {
+    pub(super) fault: &'a FaultView,
+    /// The index of the statement in the cause that mentions it.
+    pub(super) statement: usize,
 }
 
 impl<'a> Narrative<'a> {
@@ -64,12 +71,7 @@ impl<'a> Narrative<'a> {
 
     /// `ann's write of "x"`.
     pub(super) fn by_client(&self, operation: &Operation) -> String {
-        let what = the_update(operation);
-        format!(
-            "{}'s {}",
-            self.client(operation),
-            what.trim_start_matches("the ")
-        )
+        format!("{}'s {}", self.client(operation), update_noun(operation))
     }
 
     pub(super) fn is_about_counter(&self) -> bool {
@@ -91,17 +93,29 @@ impl<'a> Narrative<'a> {
 
     /// Adds a sentence to the cause.
     pub(super) fn because(&mut self, event: Option<TraceEvent>, text: String) {
+        self.add_cause(event, text);
+    }
+
+    /// Adds a sentence to the cause unless it is already there, and returns its index.
+    fn add_cause(&mut self, event: Option<TraceEvent>, text: String) -> usize {
         let text = self
             .run
             .session
             .labels()
             .annotate(text, event.map_or(self.incident.at, |it| it.at));
-        if self.cause.iter().all(|it| it.text != text) {
+        let known = self.cause.iter().position(|it| it.text == text);
+        known.unwrap_or_else(|| {
             self.cause.push(StatementView {
                 text,
                 event: event.map(|it| it.event),
             });
-        }
+            self.cause.len() - 1
+        })
+    }
+
+    /// Returns the sentence at an index of the cause.
+    pub(super) fn cause_text(&self, statement: usize) -> &str {
+        &self.cause[statement].text
     }
 
     /// Adds an event to the story, unless it is there already.
@@ -215,9 +229,9 @@ impl<'a> Narrative<'a> {
             .collect();
         for fault in &faults[faults.len().saturating_sub(2)..] {
             let start = self.run.fault_start(fault);
-            self.because(Some(start), fault_statement(fault));
+            let statement = self.add_cause(Some(start), fault_statement(fault));
             self.step_from_trace(start);
-            self.suspects.push(fault);
+            self.suspects.push(Suspect { fault, statement });
         }
         !faults.is_empty()
     }
@@ -280,7 +294,7 @@ impl<'a> Narrative<'a> {
 }
 
 /// How the cause mentions a fault.
-pub(super) fn fault_statement(fault: &FaultView) -> String {
+fn fault_statement(fault: &FaultView) -> String {
     let end = fault.to.map_or("the end".to_owned(), time);
     format!(
         "A fault was active from {} to {end}: {}.",

@@ -144,6 +144,15 @@ fn response_cell(request: &Request, response: &Response) -> TableCell {
 }
 
 pub(super) fn result_cell(request: &Request) -> TableCell {
+    match request.result {
+        RequestResult::Succeeded => success_cell(request),
+        RequestResult::Waiting => TableCell::new(result_text(request), Tone::Warning),
+        _ => TableCell::new(format!("✗ {}", result_text(request)), Tone::Bad),
+    }
+}
+
+/// Describes the state of a request: its result, what it is waiting for, or why it failed.
+fn result_text(request: &Request) -> String {
     let counted = request.replicas.iter().filter(|replica| {
         let mut responses = request.responses.iter();
         responses.any(|it| it.replica == **replica && it.is_counted)
@@ -153,14 +162,10 @@ pub(super) fn result_cell(request: &Request) -> TableCell {
         counted.count(),
         request.level.as_ref().map_or(0, |it| it.0)
     );
-    let failure = match request.result {
-        RequestResult::Succeeded => return success_cell(request),
-        RequestResult::Waiting if request.is_met => {
-            return TableCell::new("repairing", Tone::Warning);
-        }
-        RequestResult::Waiting => {
-            return TableCell::new(format!("waiting, {answers}"), Tone::Warning);
-        }
+    match request.result {
+        RequestResult::Succeeded => success_cell(request).text,
+        RequestResult::Waiting if request.is_met => "repairing".to_owned(),
+        RequestResult::Waiting => format!("waiting, {answers}"),
         RequestResult::TimedOut if request.is_met => "the repair timed out".to_owned(),
         RequestResult::TimedOut => format!("quorum missed: {answers}"),
         RequestResult::CoordinatorCrashed => "the coordinator crashed".to_owned(),
@@ -169,11 +174,12 @@ pub(super) fn result_cell(request: &Request) -> TableCell {
             "refused: too few replicas are up".to_owned()
         }
         RequestResult::Refused(_) => match request.operation {
-            Some(Operation::CompareAndSet { .. }) => "refused: it has another value".to_owned(),
+            Some(Operation::CompareAndSet { .. }) => {
+                "refused: the key has a different value".to_owned()
+            }
             _ => "refused: too many siblings".to_owned(),
         },
-    };
-    TableCell::new(format!("✗ {failure}"), Tone::Bad)
+    }
 }
 
 fn success_cell(request: &Request) -> TableCell {
@@ -232,10 +238,7 @@ pub(super) fn failure(request: &Request, state: &State<'_>) -> String {
         state.name(request.caller),
         operation_text(request, true, state),
     );
-    format!(
-        "{client}, {operation}: {}",
-        result_cell(request).text.trim_start_matches("✗ ")
-    )
+    format!("{client}, {operation}: {}", result_text(request))
 }
 
 fn record_text(record: &Record) -> String {
