@@ -7,7 +7,7 @@ use serde::Serialize;
 use crate::file::edit::{self, Assignment, EditError};
 use crate::file::settings::document::Action;
 use crate::file::settings::{self, Unknown};
-use crate::file::{Scenario, ScenarioErrors};
+use crate::file::{Protocols, Scenario, ScenarioErrors};
 
 /// The most designs that one comparison has.
 pub const DESIGNS_MAX: usize = 12;
@@ -124,6 +124,19 @@ pub enum DesignError {
 /// # Errors
 /// When a setting is unknown, a changed file is wrong, or there are too many designs, or two that are the same.
 pub fn designs(name: &str, text: &str, wanted: &[Setting]) -> Result<Vec<Design>, DesignError> {
+    designs_among(Protocols::BUILT_IN, name, text, wanted)
+}
+
+/// Like [`designs`], for a file that may name any of `protocols`.
+///
+/// # Errors
+/// The same as for [`designs`].
+pub fn designs_among(
+    protocols: Protocols,
+    name: &str,
+    text: &str,
+    wanted: &[Setting],
+) -> Result<Vec<Design>, DesignError> {
     let count = wanted.iter().fold(1_usize, |count, setting| {
         count.saturating_mul(setting.values.len())
     });
@@ -144,10 +157,10 @@ pub fn designs(name: &str, text: &str, wanted: &[Setting]) -> Result<Vec<Design>
     }
     let mut designs = Vec::new();
     if count == 1 {
-        designs.push(design(name, text, &[], &[])?);
+        designs.push(design(protocols, name, text, &[], &[])?);
     }
     for values in &combinations {
-        designs.push(design(name, text, wanted, values)?);
+        designs.push(design(protocols, name, text, wanted, values)?);
     }
     for (index, one) in designs.iter().enumerate() {
         let same = designs[..index]
@@ -172,6 +185,19 @@ pub fn designs(name: &str, text: &str, wanted: &[Setting]) -> Result<Vec<Design>
 /// # Errors
 /// When a setting is unknown or has several values, or the changed file is wrong.
 pub fn changed(name: &str, text: &str, wanted: &[Setting]) -> Result<Design, DesignError> {
+    changed_among(Protocols::BUILT_IN, name, text, wanted)
+}
+
+/// Like [`changed`], for a file that may name any of `protocols`.
+///
+/// # Errors
+/// The same as for [`changed`].
+pub fn changed_among(
+    protocols: Protocols,
+    name: &str,
+    text: &str,
+    wanted: &[Setting],
+) -> Result<Design, DesignError> {
     let mut values = Vec::new();
     for setting in wanted {
         let [value] = setting.values.as_slice() else {
@@ -180,10 +206,11 @@ pub fn changed(name: &str, text: &str, wanted: &[Setting]) -> Result<Design, Des
         };
         values.push(value.as_str());
     }
-    design(name, text, wanted, &values)
+    design(protocols, name, text, wanted, &values)
 }
 
 fn design(
+    protocols: Protocols,
     name: &str,
     text: &str,
     settings: &[Setting],
@@ -194,7 +221,7 @@ fn design(
         .zip(values)
         .map(|(setting, value)| Assignment::parse(&format!("{}={value}", setting.name)))
         .collect::<Result<Vec<_>, _>>()?;
-    let (text, scenario) = edit::apply_parsed(name, text, &mut assignments)?;
+    let (text, scenario) = edit::apply_parsed(protocols, name, text, &mut assignments)?;
     let chosen = assignments
         .into_iter()
         .zip(values)

@@ -39,7 +39,7 @@ use crate::file::model::{ChangeAction, Suggestion, TimedChange};
 use crate::file::settings::Settings;
 use crate::file::write::change::change_table;
 use crate::file::write::text::Table;
-use crate::file::{self, Scenario, ScenarioErrors, edit};
+use crate::file::{self, Protocols, Scenario, ScenarioErrors, edit};
 use crate::session::changes::describe_assignments;
 use crate::session::{self, Keep, Session};
 use crate::view::{View, Window};
@@ -51,6 +51,7 @@ pub struct Variant {
     name: Arc<str>,
     text: Arc<str>,
     scenario: Arc<Scenario>,
+    protocols: Protocols,
 }
 
 /// One thing to change in a run.
@@ -105,8 +106,21 @@ impl Variant {
     /// # Errors
     /// The same as for [`file::parse`].
     pub fn parse(name: &str, text: &str) -> Result<Self, ScenarioErrors> {
+        Self::parse_among(Protocols::BUILT_IN, name, text)
+    }
+
+    /// Reads a scenario that may name any of `protocols`, as may the variants derived from it.
+    ///
+    /// # Errors
+    /// The same as for [`file::parse`].
+    pub fn parse_among(
+        protocols: Protocols,
+        name: &str,
+        text: &str,
+    ) -> Result<Self, ScenarioErrors> {
         Ok(Self {
-            scenario: Arc::new(file::parse(name, text)?),
+            scenario: Arc::new(file::parse_among(protocols, name, text)?),
+            protocols,
             name: name.into(),
             text: text.into(),
         })
@@ -125,6 +139,11 @@ impl Variant {
     /// What the text says.
     pub fn scenario(&self) -> &Scenario {
         &self.scenario
+    }
+
+    /// The protocols that its text may name.
+    pub fn protocols(&self) -> Protocols {
+        self.protocols
     }
 
     /// A run of this variant, at its start.
@@ -164,11 +183,12 @@ impl Variant {
         if assignments.is_empty() {
             return Ok(self.clone());
         }
-        let (text, scenario) = edit::apply(&self.name, &self.text, assignments)?;
+        let (text, scenario) =
+            edit::apply_among(self.protocols, &self.name, &self.text, assignments)?;
         Ok(Self {
-            name: Arc::clone(&self.name),
             text: text.into(),
             scenario: Arc::new(scenario),
+            ..self.clone()
         })
     }
 
@@ -192,7 +212,7 @@ impl Variant {
 
     /// A remark, if a timed change later sets one of these settings again.
     fn overridden(&self, assignments: &[String]) -> Option<String> {
-        let settings = LazyCell::new(|| Settings::of(&self.text));
+        let settings = LazyCell::new(|| Settings::among(self.protocols, &self.text));
         let path = |assignment: &String| {
             let place = settings.find_field_or_table(assignment.split_once('=')?.0.trim());
             Some(place.ok()?.to_string())
@@ -236,7 +256,13 @@ impl Variant {
     }
 
     fn with_text(&self, text: &str) -> Result<Self, String> {
-        Self::parse(&self.name, text).map_err(|errors| edit::EditError::Invalid(errors).summary())
+        let scenario = file::parse_among(self.protocols, &self.name, text)
+            .map_err(|errors| edit::EditError::Invalid(errors).summary())?;
+        Ok(Self {
+            text: text.into(),
+            scenario: Arc::new(scenario),
+            ..self.clone()
+        })
     }
 }
 

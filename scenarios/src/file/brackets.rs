@@ -4,14 +4,13 @@
 
 use toml::de::{DeTable, DeValue};
 
-use super::Diagnostic;
-use crate::families::Catalog;
+use super::{Diagnostic, Protocols};
 
 /// The message for a key or a header that occurs twice.
 pub(super) const DUPLICATE: &str = "this is given twice";
 
 /// The right header, if `diagnostic` is about a wrong one.
-pub(super) fn help(protocols: &Catalog, text: &str, diagnostic: &Diagnostic) -> Option<String> {
+pub(super) fn help(protocols: Protocols, text: &str, diagnostic: &Diagnostic) -> Option<String> {
     let before = text.get(..diagnostic.span.start)?;
     let line_start = before.rfind('\n').map_or(0, |at| at + 1);
     let line = text[line_start..].lines().next()?.trim_start();

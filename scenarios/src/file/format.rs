@@ -81,7 +81,7 @@ impl Format {
         let catalog = CATALOG.iter().map(|entry| entry.text);
         for text in catalog.chain(EXAMPLES.iter().map(|(_, text)| *text)) {
             let problems = Problems::and_grammar();
-            read_text(text, &problems);
+            read_text(super::Protocols::BUILT_IN, text, &problems);
             let asked = FileGrammar::new(problems.into_grammar());
             let tree = DeTable::parse(text).expect("an example is TOML");
             format.add(ROOT, tree.get_ref(), &(0..0), &asked);

@@ -225,6 +225,7 @@ mod nemesis;
 mod network;
 mod partition;
 mod placement;
+mod protocols;
 pub(crate) mod reader;
 pub mod reference;
 mod routing;
@@ -246,6 +247,7 @@ pub use diagnostic::{DIAGNOSTICS_MAX, Diagnostic, ScenarioErrors};
 pub use model::Scenario;
 pub(crate) use near::{alternatives, nearest, quoted};
 pub(crate) use network::distribution_of;
+pub use protocols::Protocols;
 pub use schema::schema;
 pub(crate) use synonyms::meant;
 pub use warnings::warnings;
@@ -253,7 +255,7 @@ pub(crate) use write::write_without;
 pub use write::{Comments, Part, write, write_with};
 
 use crate::checkers::{CatalogEntry, Terms};
-use crate::families::{self, Catalog, External, ExternalProtocol, services};
+use crate::families::{ExternalProtocol, services};
 use diagnostic::{Problem, Problems};
 use names::Names;
 use reader::Table;
@@ -309,7 +311,7 @@ pub const TEXT_BYTES_MAX: usize = 64 * 1024;
 /// # Errors
 /// Everything that is wrong with it, each with its place.
 pub fn parse(file_name: &str, text: &str) -> Result<Scenario, ScenarioErrors> {
-    parse_among(families::CATALOG, file_name, text)
+    parse_among(Protocols::BUILT_IN, file_name, text)
 }
 
 /// Reads a scenario for a protocol of your own. The file must name `P` as its protocol.
@@ -320,16 +322,20 @@ pub fn parse_for<P: ExternalProtocol>(
     file_name: &str,
     text: &str,
 ) -> Result<Scenario, ScenarioErrors> {
-    parse_among(&[(P::NAME, External::standard::<P>)], file_name, text)
+    parse_among(Protocols::only::<P>(), file_name, text)
 }
 
-fn parse_among(
-    protocols: &Catalog,
+/// Reads a scenario that may name any of `protocols`.
+///
+/// # Errors
+/// The same as for [`parse`].
+pub fn parse_among(
+    protocols: Protocols,
     file_name: &str,
     text: &str,
 ) -> Result<Scenario, ScenarioErrors> {
     let problems = Problems::default();
-    match read_text_among(protocols, text, &problems) {
+    match read_text(protocols, text, &problems) {
         Some(scenario) if problems.is_empty() => Ok(scenario),
         _ => Err(problems
             .into_errors(file_name, text)
@@ -348,11 +354,7 @@ pub fn terms_of(check: &CatalogEntry, given: &[(String, String)]) -> Result<Term
 
 /// The scenario, if nothing is wrong with it. Where something is, it is among the problems, and what is returned is of
 /// no use.
-fn read_text(text: &str, problems: &Problems) -> Option<Scenario> {
-    read_text_among(families::CATALOG, text, problems)
-}
-
-fn read_text_among(protocols: &Catalog, text: &str, problems: &Problems) -> Option<Scenario> {
+fn read_text(protocols: Protocols, text: &str, problems: &Problems) -> Option<Scenario> {
     if text.len() > FILE_BYTES_MAX {
         problems.report(|| {
             let message = format!("the file is {} bytes long", text.len());
@@ -410,7 +412,7 @@ fn syntax_problem(error: &toml::de::Error) -> Problem {
 
 fn read_root(
     root: Table<'_>,
-    protocols: &Catalog,
+    protocols: Protocols,
     changes: &mut Vec<change::LocatedChange>,
 ) -> Option<Scenario> {
     let schema = root.required("schema", "the version of the format: `schema = 1`");
@@ -438,7 +440,8 @@ fn read_root(
 
     let mut names = Names::default();
     sites::declare(&root, &mut names);
-    let (cluster, replicas, defaults) = cluster::read(&root, protocols, duration, &mut names);
+    let (cluster, replicas, defaults) =
+        cluster::read(&root, &protocols.catalog(), duration, &mut names);
     let count = replicas.len();
     let services = services::read_services(&root, count, cluster.as_ref(), &mut names);
     let before = count + services.len();

@@ -21,10 +21,10 @@ use std::fmt;
 use super::near::quoted;
 use super::settings::document::{Action, Editor};
 use super::settings::{self, Place, Settings, Unknown};
-use super::{Scenario, ScenarioErrors, parse};
+use super::{Protocols, Scenario, ScenarioErrors, parse_among};
 use crate::visible;
 
-pub use options::options;
+pub use options::{options, options_among};
 
 /// Why assignments could not be applied.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -69,28 +69,44 @@ pub fn apply(
     text: &str,
     assignments: &[String],
 ) -> Result<(String, Scenario), EditError> {
+    apply_among(Protocols::BUILT_IN, name, text, assignments)
+}
+
+/// Like [`apply`], for a file that may name any of `protocols`.
+///
+/// # Errors
+/// The same as for [`apply`].
+pub fn apply_among(
+    protocols: Protocols,
+    name: &str,
+    text: &str,
+    assignments: &[String],
+) -> Result<(String, Scenario), EditError> {
     let assignments = assignments.iter().map(|typed| Assignment::parse(typed));
     let mut assignments = assignments.collect::<Result<Vec<_>, _>>()?;
-    apply_parsed(name, text, &mut assignments)
+    apply_parsed(protocols, name, text, &mut assignments)
 }
 
 /// Like [`apply`], and replaces each short path with the full one.
 pub(crate) fn apply_parsed(
+    protocols: Protocols,
     name: &str,
     text: &str,
     assignments: &mut [Assignment],
 ) -> Result<(String, Scenario), EditError> {
-    let settings = Settings::of(text);
+    let settings = Settings::among(protocols, text);
     let places: Vec<_> = assignments.iter().map(|it| it.place(&settings)).collect();
-    let editor = Editor::new(text, places.iter().flatten().cloned().collect());
+    let editor = Editor::new(protocols, text, places.iter().flatten().cloned().collect());
     let Some(mut editor) = editor.filter(|_| !assignments.is_empty()) else {
         // If the text is not TOML, the reader says where.
-        return Ok((text.to_owned(), parse(name, text)?));
+        return Ok((text.to_owned(), parse_among(protocols, name, text)?));
     };
     for (index, (assignment, place)) in assignments.iter_mut().zip(places).enumerate() {
         let place = match place {
             // An earlier assignment may have introduced the setting.
-            Err(_) if index > 0 => assignment.place(&Settings::of(&editor.document.to_string()))?,
+            Err(_) if index > 0 => {
+                assignment.place(&Settings::among(protocols, &editor.document.to_string()))?
+            }
             place => place?,
         };
         assignment.path = place.to_string();
@@ -100,10 +116,14 @@ pub(crate) fn apply_parsed(
     }
     let text = editor.document.to_string();
     let changes: Vec<String> = assignments.iter().map(Assignment::to_string).collect();
-    let scenario =
-        parse(&format!("{name} with {}", changes.join(", ")), &text).map_err(|errors| {
-            errors.with_default_help(&|it| other_table(text.get(..it.span.start)?, assignments))
-        })?;
+    let scenario = parse_among(
+        protocols,
+        &format!("{name} with {}", changes.join(", ")),
+        &text,
+    )
+    .map_err(|errors| {
+        errors.with_default_help(&|it| other_table(text.get(..it.span.start)?, assignments))
+    })?;
     Ok((text, scenario))
 }
 

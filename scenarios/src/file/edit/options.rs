@@ -19,7 +19,7 @@ use crate::file::reference::descriptions::Descriptions;
 use crate::file::settings::document::{entries, get, get_mut, text_of};
 use crate::file::settings::{Place, implicit, links};
 use crate::file::write::distribution;
-use crate::file::{REPLICAS_MAX, Scenario, parse};
+use crate::file::{Protocols, REPLICAS_MAX, Scenario, parse_among};
 use crate::view::{SettingView, ValueView};
 use crate::visible;
 
@@ -62,17 +62,27 @@ const DETAILED_MAX: usize = 6;
 
 /// The settings that apply to a scenario, whether its file states them or not. Empty if the file cannot be read.
 pub fn options(text: &str) -> Vec<SettingView> {
-    let read = |text: &str| Some((parse("", text).ok()?, text.parse::<DocumentMut>().ok()?));
+    options_among(Protocols::BUILT_IN, text)
+}
+
+/// Like [`options`], for a file that may name any of `protocols`.
+pub fn options_among(protocols: Protocols, text: &str) -> Vec<SettingView> {
+    let read = |text: &str| {
+        Some((
+            parse_among(protocols, "", text).ok()?,
+            text.parse::<DocumentMut>().ok()?,
+        ))
+    };
     let Some((scenario, mut stated)) = read(&shortened(text)).or_else(|| read(text)) else {
         return Vec::new();
     };
     let descriptions = Descriptions::load();
     let stated_links = stated.get("link").map_or(0, |it| entries(it).count());
     let has_count = stated["cluster"].get("replicas").is_some();
-    implicit::list_nodes(&mut stated);
+    implicit::list_nodes(protocols, &mut stated);
     add_links(&mut stated, &scenario);
     let expanded = expanded(&stated, &scenario, &descriptions);
-    let mut tables = probe(expanded.clone(), &descriptions);
+    let mut tables = probe(protocols, expanded.clone(), &descriptions);
     let cluster = tables.entry(vec!["cluster".to_owned()]).or_default();
     if has_count {
         stated["cluster"]["replicas"] = toml_edit::value(scenario.replicas.len() as i64);

@@ -11,10 +11,10 @@ use toml_edit::DocumentMut;
 
 use crate::file::diagnostic::{Problems, Shape};
 use crate::file::format::{FileGrammar, ROOT, place};
-use crate::file::read_text;
 use crate::file::reference::descriptions::{Descriptions, FieldDoc};
 use crate::file::settings::document::get_mut;
 use crate::file::settings::walk;
+use crate::file::{Protocols, read_text};
 
 /// No field accepts this, so the reader carries on with the field's default.
 const PLACEHOLDER: &str = "";
@@ -38,11 +38,19 @@ pub(super) struct Field {
 /// The fields of each table, by the table's path.
 pub(super) type Tables = BTreeMap<Vec<String>, Vec<Field>>;
 
-pub(super) fn probe(mut document: DocumentMut, descriptions: &Descriptions) -> Tables {
+pub(super) fn probe(
+    protocols: Protocols,
+    mut document: DocumentMut,
+    descriptions: &Descriptions,
+) -> Tables {
     let mut tables = Tables::new();
-    read(&document.to_string(), &mut |grammar, path, span, _| {
-        tables.insert(path.to_vec(), fields(grammar, &span, descriptions));
-    });
+    read(
+        protocols,
+        &document.to_string(),
+        &mut |grammar, path, span, _| {
+            tables.insert(path.to_vec(), fields(grammar, &span, descriptions));
+        },
+    );
     for (path, fields) in &tables {
         let Some(table) = get_mut(&mut document, path).and_then(|it| it.as_table_like_mut()) else {
             continue;
@@ -58,29 +66,33 @@ pub(super) fn probe(mut document: DocumentMut, descriptions: &Descriptions) -> T
             }
         }
     }
-    read(&document.to_string(), &mut |grammar, path, _, table| {
-        tables
-            .entry(path.to_vec())
-            .or_default()
-            .retain_mut(|field| {
-                let Some(value) = table.get(field.doc.name.as_str()) else {
-                    return false;
-                };
-                let place = place(&value.span());
-                field.shapes = grammar.shapes.get(&place).cloned().unwrap_or_default();
-                field.refers_to = grammar.references.get(&place).copied();
-                !grammar.misplaced.contains(&place)
-            });
-    });
+    read(
+        protocols,
+        &document.to_string(),
+        &mut |grammar, path, _, table| {
+            tables
+                .entry(path.to_vec())
+                .or_default()
+                .retain_mut(|field| {
+                    let Some(value) = table.get(field.doc.name.as_str()) else {
+                        return false;
+                    };
+                    let place = place(&value.span());
+                    field.shapes = grammar.shapes.get(&place).cloned().unwrap_or_default();
+                    field.refers_to = grammar.references.get(&place).copied();
+                    !grammar.misplaced.contains(&place)
+                });
+        },
+    );
     tables
 }
 
 type Visitor<'a> = dyn FnMut(&FileGrammar, &[String], Range<usize>, &DeTable<'_>) + 'a;
 
 /// Reads a file, and visits each table with its path and its position.
-fn read(text: &str, visit: &mut Visitor<'_>) {
+fn read(protocols: Protocols, text: &str, visit: &mut Visitor<'_>) {
     let problems = Problems::and_grammar();
-    read_text(text, &problems);
+    read_text(protocols, text, &problems);
     let grammar = FileGrammar::new(problems.into_grammar());
     if let Ok(tree) = DeTable::parse(text) {
         walk(

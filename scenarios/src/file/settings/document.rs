@@ -3,6 +3,7 @@
 use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value};
 
 use super::{PREFERRED, Place, implicit, links};
+use crate::file::Protocols;
 use crate::file::near::{alternatives, quoted};
 
 /// What to do at a place.
@@ -15,6 +16,7 @@ pub(crate) enum Action {
 
 /// A scenario file that is being edited. It need not be a valid scenario between two edits.
 pub(crate) struct Editor<'a> {
+    protocols: Protocols,
     original: &'a str,
     pub(crate) document: DocumentMut,
     /// The places that this batch of edits sets. A value whose kind is among them is built from scratch.
@@ -23,8 +25,13 @@ pub(crate) struct Editor<'a> {
 
 impl<'a> Editor<'a> {
     /// `None` if the text is not TOML.
-    pub(crate) fn new(original: &'a str, planned: Vec<Place>) -> Option<Self> {
+    pub(crate) fn new(
+        protocols: Protocols,
+        original: &'a str,
+        planned: Vec<Place>,
+    ) -> Option<Self> {
         Some(Self {
+            protocols,
             original,
             document: original.parse().ok()?,
             planned,
@@ -34,13 +41,13 @@ impl<'a> Editor<'a> {
     /// Makes one edit, and first adds the tables that it needs. The error is one line.
     pub(crate) fn edit(&mut self, Place(path): &Place, action: &Action) -> Result<(), String> {
         if path[0] == "node" && (path.len() > 1 || matches!(action, Action::Append(_))) {
-            implicit::list_nodes(&mut self.document);
+            implicit::list_nodes(self.protocols, &mut self.document);
         }
         let Some((ends, field)) = links::split(path) else {
             return self.edit_path(path, action);
         };
         if !matches!(action, Action::Remove) {
-            links::add_missing(&mut self.document, self.original, ends)?;
+            links::add_missing(self.protocols, &mut self.document, self.original, ends)?;
         }
         let indices = links::indices(&self.document, ends);
         if indices.is_empty() {

@@ -4,13 +4,12 @@ use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Table, Value};
 
 use super::Place;
 use super::document::{get, text_of};
-use crate::families;
-use crate::file::REPLICAS_MAX;
 use crate::file::reference::descriptions::Descriptions;
+use crate::file::{Protocols, REPLICAS_MAX};
 
 /// Replaces `replicas = 3` with a `[[node]]` for each replica.
-pub(crate) fn list_nodes(document: &mut DocumentMut) {
-    let Some(names) = numbered_replicas(document) else {
+pub(crate) fn list_nodes(protocols: Protocols, document: &mut DocumentMut) {
+    let Some(names) = numbered_replicas(protocols, document) else {
         return;
     };
     let cluster = &mut document["cluster"];
@@ -32,14 +31,17 @@ pub(crate) fn list_nodes(document: &mut DocumentMut) {
     document.insert("node", Item::ArrayOfTables(nodes));
 }
 
-fn numbered_replicas(document: &DocumentMut) -> Option<Vec<String>> {
+fn numbered_replicas(protocols: Protocols, document: &DocumentMut) -> Option<Vec<String>> {
     let cluster = document.get("cluster")?;
     let count = usize::try_from(cluster.get("replicas")?.as_integer()?).ok()?;
     if count > REPLICAS_MAX || document.get("node").is_some_and(|it| it.get(0).is_some()) {
         return None;
     }
     let name = text_of(cluster, "protocol")?;
-    let (_, standard) = families::CATALOG.iter().find(|(it, _)| *it == name)?;
+    let (_, standard) = protocols
+        .catalog()
+        .into_iter()
+        .find(|(it, _)| *it == name)?;
     let protocol = standard();
     let names = (0..count).map(|index| protocol.family().numbered_name(index));
     Some(names.collect())

@@ -6,7 +6,7 @@ use toml_edit::{ArrayOfTables, DocumentMut, InlineTable, Item, Value};
 use super::document::{entries, insert, text_of};
 use crate::file::near::{alternatives, quoted};
 use crate::file::write::link_differences;
-use crate::file::{Scenario, parse};
+use crate::file::{Protocols, Scenario, parse_among};
 
 /// The ends of the link that a path names, and the rest of the path. `None` for any other path, such as `link.2.delay`.
 pub(super) fn split(path: &[String]) -> Option<([&str; 2], &[String])> {
@@ -29,6 +29,7 @@ pub(crate) fn indices(document: &DocumentMut, [one, other]: [&str; 2]) -> Vec<us
 
 /// Adds a table for each direction that has none. It repeats what applies to the link already, such as the delay between its sites.
 pub(super) fn add_missing(
+    protocols: Protocols,
     document: &mut DocumentMut,
     original: &str,
     [one, other]: [&str; 2],
@@ -39,8 +40,8 @@ pub(super) fn add_missing(
         return Ok(());
     }
     // Earlier edits may have left the file invalid until a later one completes them.
-    let scenario = parse("", &document.to_string())
-        .or_else(|_| parse("", original))
+    let scenario = parse_among(protocols, "", &document.to_string())
+        .or_else(|_| parse_among(protocols, "", original))
         .map_err(|_| "expected a valid scenario")?;
     let (ones, others) = (members(&scenario, one)?, members(&scenario, other)?);
     let forward = spec(&scenario, &ones, &others);

@@ -26,7 +26,7 @@ use toml_edit::{Key, Value};
 
 use super::diagnostic::Problems;
 use super::near::{nearest, quoted};
-use super::{meant, read_text};
+use super::{Protocols, meant, read_text};
 use document::{Action, Editor};
 
 /// A place in a scenario file: the tables on the way to it, and its field.
@@ -99,6 +99,11 @@ const COMPARED_MAX: usize = 5_000;
 impl Settings {
     /// Those of a file in which nothing is wrong.
     pub fn of(text: &str) -> Self {
+        Self::among(Protocols::BUILT_IN, text)
+    }
+
+    /// Like [`of`](Self::of), for a file that may name any of `protocols`.
+    pub(crate) fn among(protocols: Protocols, text: &str) -> Self {
         // An empty one means the same as none, and shows which fields it may have.
         let network = "\n[network]\n";
         let has_network = DeTable::parse(text).is_ok_and(|it| it.get_ref().contains_key("network"));
@@ -107,7 +112,7 @@ impl Settings {
             false => format!("{text}{network}"),
         };
         let problems = Problems::and_grammar();
-        read_text(&text, &problems);
+        read_text(protocols, &text, &problems);
         let fields = problems.into_grammar().fields;
         let mut paths = BTreeMap::new();
         if let Ok(tree) = DeTable::parse(&text) {
@@ -313,7 +318,8 @@ pub fn read_value(typed: &str) -> Result<String, String> {
 pub fn change<'a>(text: &str, changes: impl IntoIterator<Item = (&'a Place, &'a str)>) -> String {
     let changes: Vec<_> = changes.into_iter().collect();
     let planned = changes.iter().map(|(place, _)| (*place).clone()).collect();
-    let mut editor = Editor::new(text, planned).expect("the file was read before");
+    let mut editor =
+        Editor::new(Protocols::BUILT_IN, text, planned).expect("the file was read before");
     for (place, value) in changes {
         let value = value.parse().expect("the value was read before");
         editor

@@ -12,7 +12,7 @@ use toml_edit::{DocumentMut, Item, TableLike, Value};
 use crate::catalog::CATALOG;
 use crate::file::diagnostic::{Diagnostic, Grammar, Problems};
 use crate::file::format::EXAMPLES;
-use crate::file::{ScenarioErrors, parse, read_text};
+use crate::file::{Protocols, ScenarioErrors, parse, read_text};
 
 pub(super) fn examples() -> impl Iterator<Item = (&'static str, &'static str)> {
     let catalog = CATALOG.iter().map(|entry| (entry.name, entry.text));
@@ -25,7 +25,7 @@ pub(super) fn grammar_of(name: &str, text: &str) -> Grammar {
         panic!("{errors}");
     }
     let problems = Problems::and_grammar();
-    read_text(text, &problems);
+    read_text(Protocols::BUILT_IN, text, &problems);
     problems.into_grammar()
 }
 

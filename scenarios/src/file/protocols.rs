@@ -1,0 +1,49 @@
+//! The set of protocols that a scenario file may name.
+
+use crate::families::{CATALOG, External, ExternalProtocol, Protocol};
+
+/// A protocol's name in files, and the function that returns its default settings.
+type Entry = (&'static str, fn() -> Protocol);
+
+/// The protocols that a program knows: the built-in ones, and at most one [`ExternalProtocol`].
+///
+/// Editing, comparing and shrinking a scenario all read its text again. They take this value, so
+/// no protocol has to be registered globally.
+#[derive(Clone, Copy, Debug)]
+pub struct Protocols {
+    external: Option<Entry>,
+    has_built_in: bool,
+}
+
+impl Protocols {
+    /// The protocols of the `seedbed` program.
+    pub const BUILT_IN: Self = Self {
+        external: None,
+        has_built_in: true,
+    };
+
+    /// The built-in protocols and `P`. If `P` has the name of a built-in protocol, it replaces it.
+    pub fn with<P: ExternalProtocol>() -> Self {
+        Self {
+            external: Some((P::NAME, External::standard::<P>)),
+            has_built_in: true,
+        }
+    }
+
+    /// `P` without the built-in protocols.
+    pub(crate) fn only<P: ExternalProtocol>() -> Self {
+        Self {
+            has_built_in: false,
+            ..Self::with::<P>()
+        }
+    }
+
+    /// Each protocol's name and default settings.
+    pub(crate) fn catalog(self) -> Vec<Entry> {
+        let is_replaced = |name| self.external.is_some_and(|(external, _)| external == name);
+        let built_in = CATALOG
+            .iter()
+            .filter(|(name, _)| self.has_built_in && !is_replaced(*name));
+        self.external.iter().chain(built_in).copied().collect()
+    }
+}
