@@ -1,13 +1,12 @@
-//! What runs in the world: storage engines and replication protocols, as pure state machines. Knows no world.
+#![doc = include_str!("../README.md")]
 
-pub mod crdt;
+#[path = "../storage/src/golden.rs"]
 #[cfg(test)]
 mod golden;
 pub mod inspect;
 pub mod kv;
-pub mod merge;
-pub mod ot;
 pub mod replication;
 pub mod settings;
-pub mod storage;
-pub mod versioning;
+
+pub use seedbed_crdt::{crdt, merge, ot, versioning};
+pub use seedbed_storage as storage;

@@ -17,10 +17,8 @@ const HEAD: &str = "| demand | tests |\n";
 const FOLDERS: &[&str] = &[
     "sim/src",
     "sim/tests",
-    "protocols/src",
-    "scenarios/checkers/src",
-    "scenarios/src",
-    "scenarios/tests",
+    "protocols",
+    "scenarios",
     "tests/src",
     "tests/tests",
     "tui/src",

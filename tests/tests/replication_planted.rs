@@ -81,7 +81,7 @@ fn the_page_on_replication_lists_each_planted_bug_with_its_catcher() {
     let rows = table(&page, "Planted bugs");
     let listed: Vec<&str> = rows.iter().map(|row| row[0].trim_matches('`')).collect();
     assert_eq!(listed, planted);
-    let tests = test_names(&["protocols/src", "tests/tests"]);
+    let tests = test_names(&["protocols", "tests/tests"]);
     for row in &rows {
         let caught = quoted(row[2]).next().expect("somebody catches it");
         let is_judge = checkers::find(caught).is_some();

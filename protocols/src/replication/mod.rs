@@ -41,18 +41,5 @@ mod scripts;
 #[cfg(test)]
 mod test_cluster;
 
-use crate::storage::EngineError;
-use seedbed_sim::Halt;
-
 /// The most entries that a replica may apply before it makes its engine durable.
 pub const CHECKPOINT_ENTRIES_MAX: u64 = 1_000_000_000;
-
-/// Replicas are fail-stop: what the disk or the engine refuses stops the node.
-impl From<EngineError> for Halt {
-    fn from(error: EngineError) -> Self {
-        match error {
-            EngineError::Disk(error) => Self::Disk(error),
-            other => Self::Corrupt(other.to_string()),
-        }
-    }
-}

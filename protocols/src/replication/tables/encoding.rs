@@ -12,8 +12,9 @@
 
 use std::sync::Arc;
 
+use seedbed_codec::varint;
+
 use super::statement::Value;
-use crate::storage::lsm::varint;
 
 /// What a table holds in one row: a value for each column.
 pub type Row = Vec<Value>;

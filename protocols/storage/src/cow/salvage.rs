@@ -1,0 +1,181 @@
+//! Salvage: the rows of the newest tree that can be found.
+//!
+//! Every commit that changes a row writes the root anew. So where the newest meta page is damaged, its root is the page of the newest
+//! epoch that stands highest: if all pages below it are there, that is the tree. Else it is the one of the commit before, whose pages
+//! nobody has written over. If neither is known, all leaves are looked at.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use seedbed_sim::{Disk, DiskError, OpenMode};
+
+use super::commit::open_sound;
+use super::list::Listed;
+use super::meta::{COW_KIND, FIRST_PAGES, Meta, SEAL_PAGE, read_seal, seal};
+use super::store::{Store, Tree};
+use crate::pages::bulk::{self, Loaded};
+use crate::pages::file::PageFile;
+use crate::pages::salvage::{Damaged, Walk, readable};
+use crate::pages::{Kind, PAGE_BYTES, PageNo, Root, meta};
+use crate::salvage::{Salvage, apply};
+use crate::{EngineError, EngineOptions, Recovery, Row};
+
+/// Hands on every row that can be read.
+pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<(), EngineError> {
+    read(salvage).map(|_| ())
+}
+
+/// The same. Returns the number of batches that there were at least.
+fn read(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
+    let name = salvage.name("engine.cow");
+    let planted = salvage.options.planted;
+    let file = match salvage.disk.open(&name, OpenMode::Existing) {
+        Ok(file) => file,
+        Err(DiskError::NotFound(_)) => {
+            salvage.lost(&name, 0..0, "the file is gone");
+            return Ok(0);
+        }
+        Err(error) => return Err(error.into()),
+    };
+    let mut file = PageFile::new(&name, file, planted);
+    let newest = meta::newest_whole(salvage.disk, &mut file, &COW_KIND)?;
+    let sealed = read_seal(salvage.disk, &mut file)?;
+    let is_newest = |number, is_newer_damaged: bool| {
+        !is_newer_damaged && sealed.is_none_or(|sealed| sealed <= number)
+    };
+    let known = newest.map(|(number, own, is_newer_damaged)| {
+        (
+            Meta::decode(number, &own),
+            is_newest(number, is_newer_damaged),
+        )
+    });
+    let batches = known.as_ref().map_or(0, |(meta, _)| meta.batches);
+    let listed = match &known {
+        Some((meta, true)) => readable(Listed::read(salvage.disk, &mut file, meta))?,
+        _ => None,
+    };
+    let mut pages = Damaged::new(&name, Some(file), planted);
+    let (mut walk, mut free) = (None, None);
+    match &known {
+        Some((meta, true)) => {
+            pages.newest = meta.epoch;
+            free = listed.map(|pages| {
+                let listed = pages.iter().flat_map(Listed::numbers);
+                listed
+                    .chain(meta.list.iter().copied())
+                    .collect::<BTreeSet<_>>()
+            });
+            walk = Some(Walk::from(&mut pages, salvage.disk, meta.tree.root)?);
+        }
+        _ => {
+            let page = PAGE_BYTES as u64;
+            salvage.lost(&name, 0..page, "the newest meta page is damaged");
+            let older = known.as_ref().map(|(meta, _)| meta.tree.root);
+            if let Some(root) = newest_root(&mut pages, salvage.disk, older)? {
+                let found = Walk::from(&mut pages, salvage.disk, root)?;
+                walk = Some(found).filter(Walk::is_whole);
+            }
+            if let (None, Some(older)) = (&walk, older) {
+                walk = Some(Walk::from(&mut pages, salvage.disk, older)?);
+            }
+        }
+    }
+    let walk = walk.unwrap_or_else(Walk::nowhere);
+    walk.hand_on(salvage, &mut pages, free.as_ref())?;
+    pages.close(salvage.disk)?;
+    Ok(batches)
+}
+
+/// The highest page of the newest epoch, if it stands as high as the root of the tree before.
+fn newest_root(
+    pages: &mut Damaged,
+    disk: &mut dyn Disk,
+    older: Option<Root>,
+) -> Result<Option<Root>, EngineError> {
+    let end = pages.end(disk)?;
+    let mut newest = None;
+    for no in (FIRST_PAGES..end).map(PageNo) {
+        if let Some(page) = pages.get(disk, no)?
+            && matches!(page.kind(), Some(Kind::Leaf | Kind::Inner))
+        {
+            newest = newest.max(Some((page.lsn(), page.level(), no)));
+        }
+    }
+    let root = newest.map(|(_, level, page)| Root {
+        page,
+        height: level + 1,
+    });
+    Ok(root.filter(|root| older.is_none_or(|older| root.height >= older.height)))
+}
+
+/// Makes a new file of the rows that are left, in the place of the damaged one, and opens it. A crash before the new file gets its name
+/// leaves the damaged one as it was, a crash after it the new one.
+pub(super) fn in_place(
+    disk: &mut dyn Disk,
+    options: &EngineOptions,
+) -> Result<(Store, Recovery), EngineError> {
+    let name = format!("{}engine.cow", options.file_prefix);
+    let mut rows = BTreeMap::new();
+    let mut reading = Salvage {
+        disk,
+        options,
+        losses: Vec::new(),
+        on_change: &mut |change| {
+            apply(change, &mut rows);
+            Ok(())
+        },
+    };
+    let batches = read(&mut reading)?;
+    let corrupt_bytes = reading.losses.iter().map(|loss| loss.bytes).sum();
+    let rows = rows.into_iter().map(|(key, value)| Row { key, value });
+    let new_name = format!("{name}.new");
+    write_anew(disk, options, &new_name, batches, &mut rows.into_iter())?;
+    disk.rename(&new_name, &name)?;
+    disk.sync_dir()?;
+    let (store, mut recovery) = open_sound(disk, options)?;
+    recovery.corrupt_bytes = corrupt_bytes;
+    Ok((store, recovery))
+}
+
+/// Writes the file of a tree with these rows.
+fn write_anew(
+    disk: &mut dyn Disk,
+    options: &EngineOptions,
+    name: &str,
+    batches: u64,
+    rows: &mut dyn Iterator<Item = Row>,
+) -> Result<(), EngineError> {
+    let mut file = PageFile::create(disk, name, options.planted)?;
+    let fill_percent = options.cow.bulk_fill_percent;
+    let loaded = bulk::load::<false>(&mut file, disk, FIRST_PAGES, 0, fill_percent, rows)?;
+    write_metas(disk, &mut file, &loaded, batches)?;
+    disk.close(file.handle())?;
+    Ok(())
+}
+
+/// Writes what a new file begins with, and makes all of it durable.
+pub(super) fn write_metas(
+    disk: &mut dyn Disk,
+    file: &mut PageFile,
+    loaded: &Loaded,
+    batches: u64,
+) -> Result<(), EngineError> {
+    for number in [0, 1] {
+        let meta = Meta {
+            number,
+            epoch: number,
+            batches,
+            tree: Tree {
+                root: loaded.root,
+                page_count: loaded.page_count,
+                keys: loaded.keys,
+                live_bytes: loaded.bytes,
+            },
+            list: Vec::new(),
+        };
+        meta::write(disk, file, &COW_KIND, number, &meta.encode())?;
+    }
+    let mut sealed = seal(1).to_vec();
+    sealed.resize(PAGE_BYTES, 0);
+    file.write_raw(disk, SEAL_PAGE, &sealed)?;
+    Ok(file.sync(disk)?)
+}

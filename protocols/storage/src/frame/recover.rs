@@ -1,0 +1,316 @@
+//! Reading a file of frames back: the frames that are whole, and what the first that is not means.
+
+use std::ops::Range;
+
+use super::window::Window;
+use super::{
+    BadEnd, FILE_HEADER_BYTES, FRAME_HEADER_BYTES, FrameHead, FrameOptions, OnCorruption,
+    RecoveredLog, begin_frame, finish_frame, is_whole, payload_of,
+};
+use crate::{EngineError, Planted};
+use seedbed_sim::{Disk, DiskError, FileHandle, OpenMode};
+
+/// What is done with each payload as it is read: its frame's offset, and the payload. An error says what is wrong.
+pub type OnFrame<'a> = dyn FnMut(u64, &[u8]) -> Result<(), String> + 'a;
+
+/// Looks for whole frames in a file, whatever is wrong with it.
+pub(super) struct Finder {
+    pub(super) file: FileHandle,
+    /// The length of the file.
+    pub(super) len: u64,
+    pub(super) window: Window,
+    pub(super) planted: Planted,
+}
+
+/// A file being recovered.
+pub(super) struct Recoverer<'a> {
+    pub(super) disk: &'a mut dyn Disk,
+    pub(super) name: &'a str,
+    pub(super) finder: Finder,
+    pub(super) options: FrameOptions,
+    pub(super) on_frame: &'a mut OnFrame<'a>,
+}
+
+/// What recovery leaves: the handle of the file (another one after a salvage) and where its frames end.
+pub(super) struct Recovered {
+    pub(super) file: FileHandle,
+    pub(super) report: RecoveredLog,
+    /// The end of the last frame that has a payload.
+    pub(super) data_end: u64,
+    /// Whether the last frame says that everything before it was durable.
+    pub(super) is_marked: bool,
+}
+
+/// The most that any whole frame of the file `name` says was durable, whatever is wrong with other frames. Changes nothing.
+pub(crate) fn claimed_durable(
+    disk: &mut dyn Disk,
+    name: &str,
+    options: FrameOptions,
+) -> Result<u64, EngineError> {
+    let file = disk.open(name, OpenMode::Existing)?;
+    let mut finder = Finder::new(disk, file, options.planted)?;
+    let (mut at, mut most) = (FILE_HEADER_BYTES, 0);
+    while let Some((offset, head)) = finder.next_frame(disk, at)? {
+        most = most.max(head.synced);
+        at = offset + head.frame_bytes as u64;
+    }
+    disk.close(file)?;
+    Ok(most)
+}
+
+/// The file name under which a file is made before it gets its own.
+pub(super) fn name_in_the_making(name: &str) -> String {
+    format!("{name}.new")
+}
+
+impl Finder {
+    pub(super) fn new(
+        disk: &mut dyn Disk,
+        file: FileHandle,
+        planted: Planted,
+    ) -> Result<Self, DiskError> {
+        let mut window = Window::default();
+        window.reset();
+        Ok(Self {
+            file,
+            len: disk.len(file)?,
+            window,
+            planted,
+        })
+    }
+
+    /// The head of the frame at `at`, if a whole one is there.
+    fn frame_at(&mut self, disk: &mut dyn Disk, at: u64) -> Result<Option<FrameHead>, DiskError> {
+        let bytes = self.window.ahead(disk, self.file, at, FRAME_HEADER_BYTES)?;
+        if bytes.len() < FRAME_HEADER_BYTES {
+            return Ok(None);
+        }
+        let Some(head) = FrameHead::read(bytes, at, self.len) else {
+            return Ok(None);
+        };
+        let frame = self.window.ahead(disk, self.file, at, head.frame_bytes)?;
+        let whole = frame.len() == head.frame_bytes && is_whole(frame, at, self.planted);
+        Ok(whole.then_some(head))
+    }
+
+    /// The first whole frame that begins at `from` or later.
+    fn next_frame(
+        &mut self,
+        disk: &mut dyn Disk,
+        from: u64,
+    ) -> Result<Option<(u64, FrameHead)>, DiskError> {
+        let mut at = from;
+        while at + FRAME_HEADER_BYTES as u64 <= self.len {
+            if let Some(head) = self.frame_at(disk, at)? {
+                return Ok(Some((at, head)));
+            }
+            at += 1;
+        }
+        Ok(None)
+    }
+
+    /// The payload of the frame at `at`, which was found whole.
+    fn payload(
+        &mut self,
+        disk: &mut dyn Disk,
+        at: u64,
+        head: FrameHead,
+    ) -> Result<&[u8], DiskError> {
+        let frame = self.window.ahead(disk, self.file, at, head.frame_bytes)?;
+        Ok(payload_of(frame))
+    }
+}
+
+impl Recoverer<'_> {
+    /// Reads all frames, and mends the file if it must. The caller syncs the file and the directory.
+    pub(super) fn run(mut self) -> Result<Recovered, EngineError> {
+        let mut found = Recovered {
+            file: self.finder.file,
+            report: RecoveredLog::default(),
+            data_end: FILE_HEADER_BYTES,
+            is_marked: true,
+        };
+        let mut at = FILE_HEADER_BYTES;
+        while let Some(head) = self.finder.frame_at(self.disk, at)? {
+            let has_payload = head.frame_bytes > super::FRAME_OVERHEAD_BYTES;
+            if has_payload {
+                self.deliver(at, at, head)?;
+                found.report.frames += 1;
+                found.data_end = at + head.frame_bytes as u64;
+            }
+            found.is_marked = !has_payload && head.synced >= found.data_end;
+            at += head.frame_bytes as u64;
+        }
+        found.report.end = at;
+        found.report.read_bytes = self.finder.window.read_bytes;
+        if at == self.finder.len {
+            return Ok(found);
+        }
+        let why = if self.options.bad_end == BadEnd::IsCorrupt {
+            Some("no whole frame begins here, and the file was complete")
+        } else if self.was_durable(at)? {
+            Some("no whole frame begins here, and later frames say that this part was durable")
+        } else {
+            None
+        };
+        if let Some(why) = why {
+            return match self.options.on_corruption {
+                OnCorruption::Refuse => Err(self.corrupt(at, why)),
+                OnCorruption::Salvage => self.salvage(found),
+            };
+        }
+        found.report.torn_bytes = self.finder.len - at;
+        found.report.read_bytes = self.finder.window.read_bytes;
+        self.disk.truncate(self.finder.file, at)?;
+        Ok(found)
+    }
+
+    /// Whether a frame after the bad one at `bad` says that `bad` was durable.
+    fn was_durable(&mut self, bad: u64) -> Result<bool, DiskError> {
+        let mut at = bad + 1;
+        while let Some((offset, head)) = self.finder.next_frame(self.disk, at)? {
+            if head.synced > bad {
+                return Ok(true);
+            }
+            at = offset + head.frame_bytes as u64;
+        }
+        Ok(false)
+    }
+
+    /// Hands on the payload of the frame at `at`, which was found whole and will be known as the one at `known_as`.
+    fn deliver(&mut self, at: u64, known_as: u64, head: FrameHead) -> Result<(), EngineError> {
+        let payload = self.finder.payload(self.disk, at, head)?;
+        (self.on_frame)(known_as, payload).map_err(|what| self.corrupt(at, &what))
+    }
+
+    /// Writes a new file of all whole frames and puts it in the place of the damaged one.
+    fn salvage(mut self, mut found: Recovered) -> Result<Recovered, EngineError> {
+        let new_name = name_in_the_making(self.name);
+        super::log::remove_if_there(self.disk, &new_name)?;
+        let new = self.disk.open(&new_name, OpenMode::CreateNew)?;
+        let mut end = found.report.end;
+        self.copy(new, end)?;
+        let mut at = end;
+        let mut buffer = Vec::new();
+        while let Some((offset, head)) = self.finder.next_frame(self.disk, at)? {
+            found.report.corrupt_bytes += offset - at;
+            at = offset + head.frame_bytes as u64;
+            if head.frame_bytes == super::FRAME_OVERHEAD_BYTES {
+                continue;
+            }
+            self.deliver(offset, end, head)?;
+            found.report.frames += 1;
+            begin_frame(&mut buffer);
+            buffer.extend_from_slice(self.finder.payload(self.disk, offset, head)?);
+            let frame = finish_frame(&mut buffer, end, FILE_HEADER_BYTES);
+            self.disk.append(new, frame)?;
+            end += frame.len() as u64;
+        }
+        found.report.torn_bytes = self.finder.len - at;
+        found.report.read_bytes = self.finder.window.read_bytes;
+        self.disk.sync(new)?;
+        self.disk.rename(&new_name, self.name)?;
+        self.disk.close(self.finder.file)?;
+        found.file = new;
+        found.report.end = end;
+        found.data_end = end;
+        found.is_marked = false;
+        Ok(found)
+    }
+
+    /// Copies the file up to `end` to the file `to`.
+    fn copy(&mut self, to: FileHandle, end: u64) -> Result<(), DiskError> {
+        let mut at = 0;
+        while at < end {
+            let want = (end - at).min(super::window::CHUNK_BYTES_MAX as u64) as usize;
+            let bytes = self
+                .finder
+                .window
+                .ahead(self.disk, self.finder.file, at, want)?
+                .to_vec();
+            self.disk.append(to, &bytes)?;
+            at += want as u64;
+        }
+        Ok(())
+    }
+
+    fn corrupt(&self, offset: u64, what: &str) -> EngineError {
+        EngineError::Corrupt {
+            file: self.name.to_owned(),
+            offset,
+            what: what.to_owned(),
+        }
+    }
+}
+
+/// A file of frames, read as far as it is whole, for a salvage: nothing is changed.
+pub(crate) struct Remains {
+    finder: Finder,
+    at: u64,
+    /// A frame that was found behind a gap, and is next.
+    found: Option<(u64, FrameHead)>,
+}
+
+/// What stands next in a file.
+#[derive(Debug)]
+pub(crate) enum Piece<'a> {
+    /// The payload of a whole frame.
+    Payload(&'a [u8]),
+    /// Nothing in this stretch of the file is a whole frame.
+    Gap(Range<u64>),
+}
+
+impl Remains {
+    pub(crate) fn open(
+        disk: &mut dyn Disk,
+        name: &str,
+        planted: Planted,
+    ) -> Result<Self, EngineError> {
+        let file = disk.open(name, OpenMode::Existing)?;
+        Ok(Self {
+            finder: Finder::new(disk, file, planted)?,
+            at: FILE_HEADER_BYTES,
+            found: None,
+        })
+    }
+
+    /// The next piece; `None` at the end of the file, which is closed then.
+    pub(crate) fn next(&mut self, disk: &mut dyn Disk) -> Result<Option<Piece<'_>>, EngineError> {
+        loop {
+            let next = match self.found.take() {
+                Some(found) => Some(found),
+                None => self.finder.next_frame(disk, self.at)?,
+            };
+            let begin = next.map_or(self.finder.len, |(offset, _)| offset);
+            if begin > self.at {
+                let gap = self.at..begin;
+                self.found = next;
+                self.at = begin;
+                return Ok(Some(Piece::Gap(gap)));
+            }
+            let Some((offset, head)) = next else {
+                disk.close(self.finder.file)?;
+                return Ok(None);
+            };
+            self.at = offset + head.frame_bytes as u64;
+            // A mark has no payload.
+            if head.frame_bytes > super::FRAME_OVERHEAD_BYTES {
+                return Ok(Some(Piece::Payload(
+                    self.finder.payload(disk, offset, head)?,
+                )));
+            }
+        }
+    }
+
+    /// The bytes of a gap.
+    pub(crate) fn bytes(
+        &mut self,
+        disk: &mut dyn Disk,
+        gap: &Range<u64>,
+    ) -> Result<Vec<u8>, EngineError> {
+        let mut bytes = vec![0; (gap.end - gap.start) as usize];
+        let got = disk.read_at(self.finder.file, gap.start, &mut bytes)?;
+        bytes.truncate(got);
+        Ok(bytes)
+    }
+}

@@ -1,0 +1,283 @@
+//! Rows of a memtable in key order: chunks of neighbours, and a list of where each begins.
+//!
+//! ```text
+//!   firsts   7    31    58          heads of the first keys, one behind the other
+//!   chunks   │    │     └─► heads  58 60 61 77      sorted, each with its place among the rows
+//!            ▼    ▼         order   2  0  3  1
+//!            …    …         rows   [60] [77] [58] [61]      in the order in which they came
+//! ```
+//!
+//! A search is one over numbers that lie close together, and one in a chunk over numbers again; rows are not moved when
+//! another comes between them. Waiting for memory is nearly all that a write costs, so a batch says first what it is about to
+//! look for ([`Rows::warm`]), and all of that is fetched at once. A tree of small nodes is a chain of accesses instead, each
+//! of which must wait for the one before.
+//!
+//! A clone copies two pointers; the first write after it copies the list, and a chunk with the first write to that.
+
+use std::cmp::Ordering;
+use std::sync::Arc;
+
+use bytes::Bytes;
+
+use super::memtable::Versions;
+use crate::keyed::{Key, Probe};
+
+/// A chunk of so many rows is split.
+const CHUNK_ROWS: usize = 128;
+
+/// How many keys are worth looking for together.
+pub(super) const WARM_KEYS: usize = 64;
+
+/// Neighbours in key order.
+#[derive(Clone, Default)]
+struct Chunk {
+    /// In key order: the head of each key, and where its row is.
+    heads: Vec<u64>,
+    order: Vec<u8>,
+    rows: Vec<(Bytes, Versions)>,
+}
+
+impl Chunk {
+    fn row(&self, at: usize) -> &(Bytes, Versions) {
+        &self.rows[usize::from(self.order[at])]
+    }
+
+    /// The first place whose key is not less than the one that is looked for, and whether it is that key.
+    #[inline]
+    fn seek(&self, probe: &Probe<'_>) -> (usize, bool) {
+        let mut low = self.heads.partition_point(|&head| head < probe.head);
+        let equal = self.heads[low..]
+            .iter()
+            .take_while(|&&head| head == probe.head);
+        let mut high = low + equal.count();
+        while low < high {
+            let middle = low.midpoint(high);
+            match (*self.row(middle).0).cmp(probe.bytes) {
+                Ordering::Less => low = middle + 1,
+                Ordering::Equal => return (middle, true),
+                Ordering::Greater => high = middle,
+            }
+        }
+        (low, false)
+    }
+
+    fn insert(&mut self, at: usize, head: u64, row: (Bytes, Versions)) {
+        self.heads.insert(at, head);
+        self.order.insert(at, self.rows.len() as u8);
+        self.rows.push(row);
+    }
+
+    /// Takes the upper half out; of a chunk to whose end a row is to be added, as when rows come in order, less than that.
+    fn split_off(&mut self, at: usize) -> Self {
+        let half = match at == self.heads.len() {
+            true => CHUNK_ROWS - CHUNK_ROWS / 16,
+            false => CHUNK_ROWS / 2,
+        };
+        let part = |range: std::ops::Range<usize>| Self {
+            heads: self.heads[range.clone()].to_vec(),
+            order: (0..range.len() as u8).collect(),
+            rows: range.map(|at| self.row(at).clone()).collect(),
+        };
+        let (lower, upper) = (part(0..half), part(half..self.heads.len()));
+        *self = lower;
+        upper
+    }
+}
+
+/// See the [module](self).
+#[derive(Clone, Default)]
+pub(super) struct Rows {
+    /// The head of each chunk's first key.
+    firsts: Arc<Vec<u64>>,
+    /// None of them empty.
+    chunks: Arc<Vec<Arc<Chunk>>>,
+    count: usize,
+}
+
+/// A place: a chunk, and how many of its rows are before.
+type Seat = (usize, usize);
+
+impl Rows {
+    pub(super) fn len(&self) -> usize {
+        self.count
+    }
+
+    pub(super) fn is_empty(&self) -> bool {
+        self.count == 0
+    }
+
+    /// The last chunk that begins with the key or one before it; else the first.
+    #[inline]
+    fn chunk_of(&self, probe: &Probe<'_>) -> usize {
+        let low = self.firsts.partition_point(|&first| first < probe.head);
+        let equal = self.firsts[low..].partition_point(|&first| first == probe.head);
+        let equal = &self.chunks[low..low + equal];
+        let low = low + equal.partition_point(|chunk| *chunk.row(0).0 <= *probe.bytes);
+        low.saturating_sub(1)
+    }
+
+    /// What a key holds.
+    #[inline]
+    pub(super) fn get(&self, probe: &Probe<'_>) -> Option<&Versions> {
+        let chunk = self.chunks.get(self.chunk_of(probe))?;
+        let (at, is_there) = chunk.seek(probe);
+        is_there.then(|| &chunk.row(at).1)
+    }
+
+    /// Brings what writing these keys looks at into the processor's caches, and changes nothing. Of more than
+    /// [`WARM_KEYS`] the others are left out.
+    pub(super) fn warm(&self, heads: impl Iterator<Item = u64>) {
+        let mut places = [(0, 0); WARM_KEYS];
+        let mut count = 0;
+        for (place, head) in places.iter_mut().zip(heads) {
+            let chunk = self.firsts.partition_point(|&first| first <= head);
+            *place = (chunk.saturating_sub(1), head);
+            count += 1;
+        }
+        let mut loaded = 0;
+        for &(chunk, _) in &places[..count] {
+            loaded ^= self.chunks.get(chunk).map_or(0, |chunk| chunk.rows.len());
+        }
+        // Nothing hangs on what is loaded, so that all of it is under way at once.
+        const LINE_HEADS: usize = 8;
+        for &(chunk, _) in &places[..count] {
+            let Some(chunk) = self.chunks.get(chunk) else {
+                continue;
+            };
+            for head in chunk.heads.iter().step_by(LINE_HEADS) {
+                loaded ^= *head as usize;
+            }
+            loaded ^= usize::from(chunk.order[0]);
+            loaded ^= chunk.rows.last().map_or(0, |(key, _)| key.len());
+        }
+        std::hint::black_box(loaded);
+    }
+
+    /// Puts a row in; `change` gets what the key holds, if it holds something, and what it is to hold now.
+    pub(super) fn put(
+        &mut self,
+        key: Key,
+        versions: Versions,
+        change: impl FnOnce(&mut Versions, Versions),
+    ) {
+        let probe = Probe {
+            head: key.head,
+            bytes: &key.bytes,
+        };
+        let mut index = self.chunk_of(&probe);
+        let chunks = Arc::make_mut(&mut self.chunks);
+        if chunks.is_empty() {
+            chunks.push(Arc::default());
+            Arc::make_mut(&mut self.firsts).push(key.head);
+        }
+        let mut chunk = Arc::make_mut(&mut chunks[index]);
+        let (mut at, is_there) = chunk.seek(&probe);
+        if is_there {
+            let row = usize::from(chunk.order[at]);
+            return change(&mut chunk.rows[row].1, versions);
+        }
+        if chunk.heads.len() == CHUNK_ROWS {
+            let upper = chunk.split_off(at);
+            let lower_rows = chunk.heads.len();
+            Arc::make_mut(&mut self.firsts).insert(index + 1, upper.heads[0]);
+            chunks.insert(index + 1, Arc::new(upper));
+            if at > lower_rows {
+                index += 1;
+                at -= lower_rows;
+            }
+            chunk = Arc::make_mut(&mut chunks[index]);
+        }
+        chunk.insert(at, key.head, (key.bytes, versions));
+        if at == 0 {
+            Arc::make_mut(&mut self.firsts)[index] = key.head;
+        }
+        self.count += 1;
+    }
+
+    /// Where the first key is that is not less than the one that is looked for, or, if `is_after`, greater.
+    fn seat_of(&self, probe: &Probe<'_>, is_after: bool) -> Seat {
+        let index = self.chunk_of(probe);
+        let Some(chunk) = self.chunks.get(index) else {
+            return (0, 0);
+        };
+        let (at, is_there) = chunk.seek(probe);
+        self.seat(index, at + usize::from(is_there && is_after))
+    }
+
+    /// The end of a chunk is the beginning of the next.
+    fn seat(&self, chunk: usize, at: usize) -> Seat {
+        match self
+            .chunks
+            .get(chunk)
+            .is_some_and(|held| at < held.heads.len())
+        {
+            true => (chunk, at),
+            false => (chunk + 1, 0),
+        }
+    }
+
+    /// The rows from a key on, or after it, up to another.
+    pub(super) fn range(
+        &self,
+        from: Option<(&Probe<'_>, After)>,
+        to: Option<&Probe<'_>>,
+    ) -> RowsRange<'_> {
+        RowsRange {
+            rows: self,
+            front: from.map_or((0, 0), |(probe, after)| {
+                self.seat_of(probe, after == After::Yes)
+            }),
+            back: to.map_or((self.chunks.len(), 0), |probe| self.seat_of(probe, false)),
+        }
+    }
+}
+
+/// Whether a range begins after its first key.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum After {
+    Yes,
+    No,
+}
+
+/// See [`Rows::range`].
+#[derive(Clone)]
+pub(super) struct RowsRange<'a> {
+    rows: &'a Rows,
+    front: Seat,
+    back: Seat,
+}
+
+impl<'a> RowsRange<'a> {
+    fn at(&self, (chunk, at): Seat) -> (&'a Bytes, &'a Versions) {
+        let (key, versions) = self.rows.chunks[chunk].row(at);
+        (key, versions)
+    }
+}
+
+impl<'a> Iterator for RowsRange<'a> {
+    type Item = (&'a Bytes, &'a Versions);
+
+    #[inline]
+    fn next(&mut self) -> Option<Self::Item> {
+        if self.front >= self.back {
+            return None;
+        }
+        let (chunk, at) = self.front;
+        self.front = self.rows.seat(chunk, at + 1);
+        Some(self.at((chunk, at)))
+    }
+}
+
+impl DoubleEndedIterator for RowsRange<'_> {
+    fn next_back(&mut self) -> Option<Self::Item> {
+        if self.front >= self.back {
+            return None;
+        }
+        let (chunk, at) = self.back;
+        self.back = match at.checked_sub(1) {
+            Some(before) => (chunk, before),
+            None => (chunk - 1, self.rows.chunks[chunk - 1].heads.len() - 1),
+        };
+        Some(self.at(self.back))
+    }
+}
