@@ -1,4 +1,4 @@
-//! A deterministic simulator for distributed programs: virtual time, network, disks and faults.
+#![doc = include_str!("../README.md")]
 //!
 //! ```
 #![doc = include_str!("../examples/ping.rs")]

@@ -1,4 +1,4 @@
-//! The `seedbed` program: its command line and its terminal interface.
+#![doc = include_str!("../README.md")]
 //!
 //! The interface draws [views](seedbed_scenarios::view::View) and sends commands; it works out no meaning of its own.
 //!

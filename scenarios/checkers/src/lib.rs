@@ -1,7 +1,4 @@
-//! Histories of operations, and what they show: whether guarantees held, how stale reads were, what was lost, for how long
-//! nobody was served.
-//!
-//! Nothing here knows a protocol or the world. So whatever has a history can be judged, other people's databases too.
+#![doc = include_str!("../README.md")]
 
 pub mod bounds;
 pub mod checkers;

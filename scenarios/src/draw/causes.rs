@@ -7,8 +7,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_sim::{EventId, NodeId};
+use seedbed_view::draw::scene::Part;
 
-use super::scene::Part;
 use crate::history::{Operation, OperationId};
 use crate::session::Session;
 use crate::trace::What;

@@ -20,6 +20,7 @@
 //! which operation (`causes`); `picture` draws
 //! everything at its place (`places`, on the time axis of `scale`), as far as there is room (`thin`). What comes of it is a [`Picture`], shapes as data
 //! (`canvas`) whose looks stand in one list (`style`): `page` writes it as SVG, and the program paints it as PNG.
+//! The modules from `picture` on need no session, and are in [`seedbed_view::draw`].
 //!
 //! # What it promises
 //!
@@ -37,20 +38,9 @@
 //! Real tracing tools draw spans of processes under each other and guess at the order of clocks. Here there is one clock,
 //! and arrows may be taken literally.
 
-pub(crate) mod boxes;
-mod canvas;
-mod caption;
 mod causes;
-pub(crate) mod charts;
 mod differences;
-mod page;
-mod picture;
-mod places;
-mod scale;
 mod scene;
-mod sections;
-mod style;
-mod thin;
 pub mod timeline;
 pub mod versions;
 mod window;
@@ -59,12 +49,13 @@ use std::sync::Arc;
 
 use seedbed_sim::Instant;
 
-pub use canvas::{Anchor, Area, Point, Shape};
-pub use page::Picture;
-pub use style::{Look, Paint, Pen, Theme};
+pub use seedbed_view::draw::canvas::{Anchor, Area, Point, Shape};
+pub(crate) use seedbed_view::draw::charts;
+use seedbed_view::draw::scale::Scale;
+pub use seedbed_view::draw::{Look, Paint, Pen, Picture, Theme};
+use seedbed_view::draw::{canvas, page, picture, sections};
 pub use window::{Around, DrawError, Frame, choose};
 
-use self::scale::Scale;
 use crate::session::Session;
 use crate::view::{AnomalyView, SectionKind, View, Window};
 
@@ -110,7 +101,7 @@ pub fn svg(session: &dyn Session, frame: Frame, theme: Theme) -> Result<String, 
 /// When the frame does not fit the run.
 pub fn picture_of_run(session: &dyn Session, frame: Frame) -> Result<Picture, DrawError> {
     let Chosen { from, to, focus } = choose(session, frame)?;
-    let scene = scene::Scene::new(session, (from, to), focus);
+    let scene = scene::gather(session, (from, to), focus);
     // Times that were asked for are drawn to scale.
     let scale = match frame {
         Frame::Between { .. } => Scale::linear(&scene),

@@ -91,6 +91,7 @@ fn investigate<'a>(run: &'a Recording<'a>, incident: &'a IncidentView) -> Narrat
         IncidentKind::Divergence => narrative.divergence(),
         IncidentKind::Outage => narrative.outage(),
         IncidentKind::NoRecovery => narrative.failed_recovery(),
+        kind => unreachable!("no rule explains {kind:?}"),
     };
     narrative
 }

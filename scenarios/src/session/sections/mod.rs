@@ -50,10 +50,10 @@ pub(super) fn sections<P: Hosted>(
         match sections.iter_mut().find(|it| it.title == chart.title) {
             Some(same) => same.is_reported |= chart.is_reported,
             // Facts without rows are about past events, such as stale reads.
-            None => sections.push(ProtocolSection {
-                is_history: chart.bars.rows.is_empty(),
-                ..chart.into()
-            }),
+            None => {
+                let is_history = chart.bars.rows.is_empty();
+                sections.push(ProtocolSection::from(chart).with_history(is_history));
+            }
         }
     }
     sections
@@ -137,12 +137,12 @@ pub(super) fn record<P: Hosted>(
     // Only a run with a trace can be searched for them.
     if plan.trace == TraceLevel::Full {
         for (title, summary) in highlights {
-            recording.highlights.push_back(Arc::new(HighlightView {
-                at: core.world.now(),
-                event: EventId(core.world.trace().count()),
+            recording.highlights.push_back(Arc::new(HighlightView::new(
+                core.world.now(),
+                EventId(core.world.trace().count()),
                 title,
                 summary,
-            }));
+            )));
         }
     }
     core.recording = Some(recording);

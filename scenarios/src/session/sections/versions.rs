@@ -106,17 +106,15 @@ fn table(keys: &[Bytes], owners: &[Vec<NodeId>], holdings: &[Holdings<'_>]) -> P
             plural(differing, "key")
         ),
     };
-    ProtocolSection {
-        legend: &[
-            ("≠", "differs from other replicas of the key"),
-            ("–", "not a replica of the key"),
-        ],
-        ..ProtocolSection::new(
-            "Versions",
-            summary,
-            SectionKind::Table(TableView::new(columns, rows)),
-        )
-    }
+    ProtocolSection::new(
+        "Versions",
+        summary,
+        SectionKind::Table(TableView::new(columns, rows)),
+    )
+    .with_legend(&[
+        ("≠", "differs from other replicas of the key"),
+        ("–", "not a replica of the key"),
+    ])
 }
 
 fn row(key: &Bytes, index: usize, owners: &[NodeId], holdings: &[Holdings<'_>]) -> TableRow {
@@ -243,15 +241,15 @@ fn graph(
     summary.extend((discarded > 0).then(|| format!("{discarded} discarded")));
     summary.extend((siblings > 1).then(|| format!("{siblings} remain as siblings")));
     let title = format!("Writes of {}", words::plain(key, words::VALUE_CHARS_MAX));
-    (writes.len() > 1).then(|| ProtocolSection {
-        legend: &[
-            ("●", "stored"),
-            ("○", "no longer stored"),
-            ("sibling", "a concurrent value"),
-            ("│", "leads to a write based on it"),
-        ],
-        is_history: true,
-        is_reported: siblings > 1,
-        ..ProtocolSection::new(title, summary.join(", "), SectionKind::Graph(graph))
+    (writes.len() > 1).then(|| {
+        ProtocolSection::new(title, summary.join(", "), SectionKind::Graph(graph))
+            .with_legend(&[
+                ("●", "stored"),
+                ("○", "no longer stored"),
+                ("sibling", "a concurrent value"),
+                ("│", "leads to a write based on it"),
+            ])
+            .with_history(true)
+            .with_reported(siblings > 1)
     })
 }

@@ -2,7 +2,8 @@
 
 use seedbed_protocols::inspect::StoredValue;
 use seedbed_protocols::kv::Content;
-use seedbed_sim::{Instant, Span};
+use seedbed_sim::Span;
+pub(crate) use seedbed_view::moment;
 
 use crate::history::without_padding;
 
@@ -63,20 +64,6 @@ pub(crate) fn delay(span: Span) -> String {
     let digits = span.as_nanos().max(1).ilog10();
     let grain = 10_u64.pow(digits.saturating_sub(if digits % 3 == 2 { 2 } else { 1 }));
     Span::from_nanos(span.as_nanos().saturating_add(grain / 2) / grain * grain).to_string()
-}
-
-/// A moment of the run, to the millisecond, or to the microsecond in its first 10 ms.
-pub(crate) fn moment(at: Instant) -> String {
-    let grain = if at.as_nanos() < 10_000_000 {
-        1_000
-    } else {
-        1_000_000
-    };
-    match Span::from_nanos(at.as_nanos() / grain * grain) {
-        Span::ZERO => "0 ms".to_owned(),
-        long if long >= Span::LONG => (Instant::ZERO + long).to_string(),
-        short => short.to_string(),
-    }
 }
 
 /// `a`, `a and b`, `a, b and c`; more than four end with a count.

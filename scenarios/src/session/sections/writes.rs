@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::words;
 use crate::history::{Completion, Function, History, HistoryEvent, Place, SessionId, Value};
-use crate::view::{GraphNode, GraphView, TableCell};
+use crate::view::{GraphNode, GraphView};
 
 /// The most writes in the graph.
 pub(crate) const WRITES_MAX: usize = 12;
@@ -28,20 +28,17 @@ pub(crate) struct Write {
 
 /// The graph of writes alone, in which those without a successor are current.
 pub(crate) fn bare_graph(writes: &[Write]) -> GraphView {
-    let node = |(index, write): (usize, &Write)| GraphNode {
-        label: match &write.value {
+    let node = |(index, write): (usize, &Write)| {
+        let label = match &write.value {
             Some(value) => words::plain(value, 2 * words::VALUE_CHARS_MAX),
             None => "(deleted)".to_owned(),
-        },
-        origin: write.origin.clone(),
-        status: TableCell::default(),
-        is_current: !writes.iter().any(|it| it.based_on.contains(&index)),
-        predecessors: write.based_on.clone(),
+        };
+        let mut node = GraphNode::new(label, write.origin.clone(), write.based_on.clone());
+        node.is_current = !writes.iter().any(|it| it.based_on.contains(&index));
+        node
     };
-    GraphView {
-        headings: ["value", "written by", "outcome"],
-        nodes: writes.iter().enumerate().map(node).collect(),
-    }
+    let nodes = writes.iter().enumerate().map(node).collect();
+    GraphView::new(["value", "written by", "outcome"], nodes)
 }
 
 /// The latest writes of a key, each based on what its client had read or written.

@@ -209,15 +209,15 @@ impl Conflicts {
             notes.push("only the latest conflicts are shown".to_owned());
         }
         let summary = format!("{rule} · {}", plural(self.count, "conflict"));
-        (!shown.is_empty()).then(|| ProtocolSection {
-            notes,
-            is_history: true,
-            is_reported: true,
-            ..ProtocolSection::new(
+        (!shown.is_empty()).then(|| {
+            ProtocolSection::new(
                 "Conflicts",
                 summary,
                 SectionKind::Table(TableView::new(columns, rows)),
             )
+            .with_notes(notes)
+            .with_history(true)
+            .with_reported(true)
         })
     }
 }

@@ -163,27 +163,22 @@ pub(super) fn section(
                 Tone::Plain,
             ));
         }
-        TableRow {
-            cells,
-            is_notable: applied(0) < count,
-        }
+        TableRow::new(cells).with_notable(applied(0) < count)
     };
     let table = TableView::new(all_columns, paths.iter().map(row).collect());
     let mut notes = Vec::new();
     if let hidden @ 1.. = total - paths.len() as u64 {
         notes.push(format!("not shown: {}", plural(hidden, "earlier write")));
     }
-    ProtocolSection {
-        legend: &[
-            ("✓", "applied, this long after the write"),
-            ("held back", "waits for an earlier change"),
-        ],
-        notes,
-        is_history: true,
-        ..ProtocolSection::new(
-            "Changes",
-            "the path of each write to each replica",
-            SectionKind::Table(table),
-        )
-    }
+    ProtocolSection::new(
+        "Changes",
+        "the path of each write to each replica",
+        SectionKind::Table(table),
+    )
+    .with_legend(&[
+        ("✓", "applied, this long after the write"),
+        ("held back", "waits for an earlier change"),
+    ])
+    .with_notes(notes)
+    .with_history(true)
 }

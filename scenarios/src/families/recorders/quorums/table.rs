@@ -66,13 +66,11 @@ pub(super) fn section(log: &QuorumLog, sizes: &QuorumSizes, state: &State<'_>) -
             plural((total - shown.len()) as u64, "request")
         ));
     }
-    ProtocolSection {
-        legend: LEGEND,
-        notes,
-        is_history: true,
-        is_reported: total > 0,
-        ..ProtocolSection::new("Quorums", summary(sizes, state), SectionKind::Table(table))
-    }
+    ProtocolSection::new("Quorums", summary(sizes, state), SectionKind::Table(table))
+        .with_legend(LEGEND)
+        .with_notes(notes)
+        .with_history(true)
+        .with_reported(total > 0)
 }
 
 /// All requests of a short run. Of a long one, the first and latest notable ones, and the latest of all.
@@ -180,10 +178,7 @@ fn table(requests: &[&Request], sizes: &QuorumSizes, state: &State<'_>) -> Table
             request.coordinator.map_or("", |it| state.name(it)),
             Tone::Quiet,
         ));
-        TableRow {
-            cells,
-            is_notable: request.is_notable(),
-        }
+        TableRow::new(cells).with_notable(request.is_notable())
     };
     TableView::new(all_columns, requests.iter().map(row).collect())
 }

@@ -1,0 +1,569 @@
+//! What all formats share: events become a history, as long as they fit what came before.
+
+use std::borrow::Cow;
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use seedbed_checkers::history::{
+    Completed, Completion, Function, History, HistoryEvent, Invocation, Operation, OperationId,
+    Place, ProcessId, Reason, SessionId,
+};
+use seedbed_sim::{EventId, Instant};
+use seedbed_text::near::quoted;
+
+use super::event::{Event, Kind, Name, Part, Wrong};
+use super::ignored::IgnoredFields;
+use super::{Add, Conventions, FaultMark, Format, Imported, functions};
+
+/// The reason for a failure or an unknown outcome if the file gives none.
+const NO_REASON: &str = "no reason given";
+
+/// What an end says besides its outcome has to fit what the beginning said, or not.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Ends {
+    /// What was written stands there again, or nothing does.
+    Repeat,
+    /// Tools put all kinds of things there.
+    SayAnything,
+}
+
+/// What is kept of a process.
+#[derive(Debug)]
+struct Thread {
+    number: i64,
+    open: Option<(OperationId, usize)>,
+    /// The line of its info.
+    lost: Option<usize>,
+}
+
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
+enum SessionName {
+    OfProcess(u32),
+    Number(i64),
+    Text(Arc<str>),
+}
+
+/// Builds a history from events.
+#[derive(Debug)]
+pub(super) struct Builder {
+    history: History,
+    add: Add,
+    ends: Ends,
+    lines: Vec<u64>,
+    faults: Vec<FaultMark>,
+    /// From a process of the file to its thread.
+    processes: BTreeMap<i64, u32>,
+    threads: Vec<Thread>,
+    sessions: BTreeMap<SessionName, SessionId>,
+    users: Vec<Arc<str>>,
+    nodes: BTreeSet<Arc<str>>,
+    load: Arc<str>,
+    no_key: Arc<str>,
+    /// Whether keys are numbers, and the line that said so.
+    keys_are_numbers: Option<(bool, usize)>,
+    /// Whether events have times, and the line that said so.
+    timed: Option<(bool, usize)>,
+    now: u64,
+    index: Option<u64>,
+}
+
+impl Builder {
+    pub(super) fn new(add: Add, ends: Ends) -> Self {
+        Self {
+            history: History::new(),
+            add,
+            ends,
+            lines: Vec::new(),
+            faults: Vec::new(),
+            processes: BTreeMap::new(),
+            threads: Vec::new(),
+            sessions: BTreeMap::new(),
+            users: Vec::new(),
+            nodes: BTreeSet::new(),
+            load: "file".into(),
+            no_key: "".into(),
+            keys_are_numbers: None,
+            timed: None,
+            now: 0,
+            index: None,
+        }
+    }
+
+    pub(super) fn into_imported(
+        self,
+        format: Format,
+        conventions: Conventions,
+        ignored: IgnoredFields,
+    ) -> Imported {
+        Imported {
+            history: self.history,
+            format,
+            has_times: self.timed.is_some_and(|(timed, _)| timed),
+            faults: self.faults,
+            lines: self.lines,
+            conventions,
+            ignored,
+        }
+    }
+
+    /// Gives back all events with their lines, as if it had never taken them. The marks of faults stay.
+    pub(super) fn take_back(&mut self) -> Vec<(Event<'static>, usize)> {
+        let mut before = Self::new(self.add, self.ends);
+        before.faults = std::mem::take(&mut self.faults);
+        std::mem::replace(self, before).into_events()
+    }
+
+    fn into_events(self) -> Vec<(Event<'static>, usize)> {
+        let mut names: Vec<Option<Name<'static>>> = vec![None; self.users.len()];
+        for (name, session) in &self.sessions {
+            names[session.0 as usize] = match name {
+                SessionName::OfProcess(_) => None,
+                SessionName::Number(number) => Some(Name::Number(*number)),
+                SessionName::Text(text) => Some(Name::Text(Cow::Owned(text.to_string()))),
+            };
+        }
+        let events = (0..self.history.end().0).map(|place| {
+            let place = Place(place);
+            let event = match self.history.event(place).expect("a place before the end") {
+                HistoryEvent::Invoke(id) => self.beginning(self.history.operation(id), &names),
+                HistoryEvent::Complete(id) => self.ending(self.history.operation(id)),
+            };
+            (event, self.lines[place.0 as usize] as usize)
+        });
+        events.collect()
+    }
+
+    fn beginning(
+        &self,
+        operation: &Operation,
+        sessions: &[Option<Name<'static>>],
+    ) -> Event<'static> {
+        let has_number = self.keys_are_numbers.is_some_and(|(numbers, _)| numbers);
+        let key = match operation.key.parse() {
+            Ok(number) if has_number => Some(Name::Number(number)),
+            _ if operation.key.is_empty() => None,
+            _ => Some(Name::Text(Cow::Owned(operation.key.to_string()))),
+        };
+        Event {
+            process: self.threads[operation.process.0 as usize].number,
+            kind: Kind::Invoke,
+            function: Some(Cow::Borrowed(operation.function.name())),
+            key,
+            value: operation.function.argument(),
+            has_value: true,
+            time: Some(operation.invoked_at.as_nanos()),
+            index: None,
+            node: None,
+            session: sessions[operation.session.0 as usize].clone(),
+            user: Some(Cow::Owned(operation.user.to_string())),
+            error: None,
+        }
+    }
+
+    fn ending(&self, operation: &Operation) -> Event<'static> {
+        let completed = operation
+            .completed
+            .as_ref()
+            .expect("an operation that ended");
+        let (kind, value, error) = match &completed.completion {
+            Completion::Ok(value) => (Kind::Ok, value.clone(), None),
+            Completion::Fail(reason) => (Kind::Fail, None, Some(reason.clone())),
+            Completion::Info(reason) => (Kind::Info, None, Some(reason.clone())),
+        };
+        Event {
+            process: self.threads[operation.process.0 as usize].number,
+            kind,
+            function: None,
+            key: None,
+            value,
+            has_value: true,
+            time: Some(completed.at.as_nanos()),
+            index: None,
+            node: completed
+                .replica
+                .as_ref()
+                .map(|node| Cow::Owned(node.to_string())),
+            session: None,
+            user: None,
+            error,
+        }
+    }
+
+    /// How many events there are.
+    pub(super) fn len(&self) -> usize {
+        self.history.len()
+    }
+
+    /// A compare-and-set has failed since its key held something else than it expected.
+    pub(super) fn note_mismatch(&mut self, id: OperationId) {
+        self.history.note_mismatch(id);
+    }
+
+    /// When the last event was.
+    pub(super) fn now(&self) -> u64 {
+        self.now
+    }
+
+    /// A line about the system's faults.
+    pub(super) fn fault(&mut self, line: usize, time: Option<u64>, what: String) {
+        let is_timed = self.timed.is_some_and(|(timed, _)| timed);
+        let at = match time {
+            Some(time) => Instant::from_nanos(time),
+            None if is_timed => Instant::from_nanos(self.now),
+            None => Instant::from_millis(line as u64),
+        };
+        self.faults.push(FaultMark {
+            line,
+            before: self.history.end(),
+            at,
+            what,
+        });
+    }
+
+    /// Puts the marks of faults between the events by their times.
+    pub(super) fn place_faults(&mut self) {
+        let history = &self.history;
+        let times: Vec<Instant> = (0..history.end().0)
+            .map(
+                |place| match history.event(Place(place)).expect("a place before the end") {
+                    HistoryEvent::Invoke(id) => history.operation(id).invoked_at,
+                    HistoryEvent::Complete(id) => {
+                        let completed = history.operation(id).completed.as_ref();
+                        completed.expect("an operation that ended").at
+                    }
+                },
+            )
+            .collect();
+        self.faults.sort_by_key(|fault| fault.at);
+        for fault in &mut self.faults {
+            fault.before = Place(times.partition_point(|&time| time < fault.at) as u32);
+        }
+    }
+
+    /// What is wrong with an event whatever stands around it.
+    pub(super) fn check_alone(&self, event: &Event<'_>) -> Result<(), Wrong> {
+        functions::refuse_transaction(event)?;
+        match (&event.function, event.kind) {
+            (Some(name), Kind::Invoke) => {
+                functions::invoked(name, event.value.as_ref(), self.add).map(|_| ())
+            }
+            _ => Ok(()),
+        }
+    }
+
+    /// The next event. Nothing has changed where it does not fit.
+    pub(super) fn take(&mut self, event: &Event<'_>, line: usize) -> Result<OperationId, Wrong> {
+        if self.lines.len() >= (u32::MAX - 2) as usize {
+            return Err(Wrong::new(Part::Whole, "the history is too long")
+                .expected("fewer than 2^32 events"));
+        }
+        functions::refuse_transaction(event)?;
+        self.check_index(event)?;
+        let at = self.check_time(event, line)?;
+        let thread = self.thread(event)?;
+        let id = match event.kind {
+            Kind::Invoke => self.begin(event, thread, at, line)?,
+            _ => self.end(event, thread, at, line)?,
+        };
+        self.lines.push(line as u64);
+        self.index = event.index.or(self.index);
+        Ok(id)
+    }
+
+    fn check_index(&self, event: &Event<'_>) -> Result<(), Wrong> {
+        let (Some(index), Some(before)) = (event.index, self.index) else {
+            return Ok(());
+        };
+        if index > before {
+            return Ok(());
+        }
+        Err(Wrong::new(
+            Part::Index,
+            format!("the index {index} comes after the index {before}"),
+        )
+        .expected("indices that grow from event to event")
+        .help("a line is duplicated, or lines are out of order")
+        .about_order())
+    }
+
+    fn check_time(&mut self, event: &Event<'_>, line: usize) -> Result<Instant, Wrong> {
+        let (timed, since) = *self.timed.get_or_insert((event.time.is_some(), line));
+        match event.time {
+            None if timed => return Err(without_time(since)),
+            Some(_) if !timed => {
+                return Err(Wrong::new(
+                    Part::Time,
+                    format!("the event has a `time`, and line {since} has none"),
+                )
+                .expected("a time on all events or on none"));
+            }
+            _ => {}
+        }
+        let Some(time) = event.time else {
+            return Ok(Instant::from_millis(line as u64));
+        };
+        assert!(time >= self.now, "events are sorted before they come here");
+        self.now = time;
+        Ok(Instant::from_nanos(time))
+    }
+
+    fn thread(&mut self, event: &Event<'_>) -> Result<u32, Wrong> {
+        if let Some(&thread) = self.processes.get(&event.process) {
+            return Ok(thread);
+        }
+        let number = event.process;
+        if event.kind != Kind::Invoke {
+            return Err(without_invocation(number));
+        }
+        let thread = u32::try_from(self.threads.len()).expect("fewer processes than events");
+        self.processes.insert(number, thread);
+        self.threads.push(Thread {
+            number,
+            open: None,
+            lost: None,
+        });
+        Ok(thread)
+    }
+
+    fn begin(
+        &mut self,
+        event: &Event<'_>,
+        thread: u32,
+        at: Instant,
+        line: usize,
+    ) -> Result<OperationId, Wrong> {
+        let Thread { number, open, lost } = self.threads[thread as usize];
+        if let Some((id, since)) = open {
+            return Err(self.already_open(number, id, since));
+        }
+        if let Some(lost) = lost {
+            let message = format!(
+                "process {number} goes on after line {lost}, where nobody knew how its operation ended"
+            );
+            return Err(Wrong::new(Part::Process, message)
+                .expected("another process: that operation may still take effect")
+                .help("give a client that goes on a new process; a `session` can join them")
+                .about_order());
+        }
+        let Some(name) = &event.function else {
+            return Err(
+                Wrong::new(Part::Whole, "the invocation does not say what is done")
+                    .expected("a field `f`"),
+            );
+        };
+        let function = functions::invoked(name, event.value.as_ref(), self.add)?;
+        let key = self.key(event, line)?;
+        let session = self.session(event, thread, number);
+        let user = self.user(event, session);
+        let id = self.history.invoke(Invocation {
+            process: ProcessId(thread),
+            session,
+            user,
+            load: self.load.clone(),
+            key,
+            function,
+            intended_at: at,
+            invoked_at: at,
+            invoked_by: EventId(line as u64),
+        });
+        self.threads[thread as usize].open = Some((id, line));
+        Ok(id)
+    }
+
+    fn end(
+        &mut self,
+        event: &Event<'_>,
+        thread: u32,
+        at: Instant,
+        line: usize,
+    ) -> Result<OperationId, Wrong> {
+        let number = self.threads[thread as usize].number;
+        let Some((id, since)) = self.threads[thread as usize].open else {
+            return Err(without_invocation(number));
+        };
+        self.check_same(event, id, since, line)?;
+        let completion = self.completion(event, id)?;
+        if matches!(completion, Completion::Info(_)) {
+            self.threads[thread as usize].lost = Some(line);
+        }
+        self.threads[thread as usize].open = None;
+        let completed = Completed {
+            completion,
+            at,
+            by: EventId(line as u64),
+            replica: event.node.as_deref().map(|node| self.node(node)),
+            position: 0,
+        };
+        self.history.complete(id, completed);
+        Ok(id)
+    }
+
+    /// An end speaks of the operation that is open.
+    fn check_same(
+        &mut self,
+        event: &Event<'_>,
+        id: OperationId,
+        since: usize,
+        line: usize,
+    ) -> Result<(), Wrong> {
+        let function = self.history.operation(id).function.clone();
+        if let Some(name) = &event.function
+            && !functions::are_one(name, &function, self.add)
+        {
+            let message = format!(
+                "this is the end of a {}, and line {since} began a {}",
+                quoted(name),
+                function.name()
+            );
+            return Err(Wrong::new(Part::Function, message)
+                .expected(format!("`{}`", function.name()))
+                .about_order());
+        }
+        if event.key.is_some() {
+            let key = self.key(event, line)?;
+            let begun = &self.history.operation(id).key;
+            if key != *begun {
+                let message = format!(
+                    "the operation ends at the key {}, and began on line {since} at another",
+                    quoted(&key)
+                );
+                return Err(Wrong::new(Part::Key, message)
+                    .expected(quoted(begun))
+                    .about_order());
+            }
+        }
+        if self.ends == Ends::Repeat
+            && !function.returns()
+            && event.value.is_some()
+            && event.value != function.argument()
+        {
+            let message = format!("the value differs from line {since}, where the operation began");
+            let argument = function
+                .argument()
+                .map_or_else(|| "null".to_owned(), |value| value.to_string());
+            return Err(Wrong::new(Part::Value, message)
+                .expected(format!("{} again, or null", quoted(&argument)))
+                .about_order());
+        }
+        Ok(())
+    }
+
+    fn completion(&self, event: &Event<'_>, id: OperationId) -> Result<Completion, Wrong> {
+        let reason = || {
+            let told = event.error.as_deref();
+            told.map_or(Reason::Borrowed(NO_REASON), |told| {
+                Reason::Owned(told.to_owned())
+            })
+        };
+        Ok(match event.kind {
+            Kind::Ok => {
+                let function = &self.history.operation(id).function;
+                if function.returns() && !event.has_value {
+                    return Err(without_answer(function));
+                }
+                Completion::Ok(functions::returned(function, event.value.clone())?)
+            }
+            Kind::Fail => Completion::Fail(reason()),
+            Kind::Info | Kind::Invoke => Completion::Info(reason()),
+        })
+    }
+
+    fn key(&mut self, event: &Event<'_>, line: usize) -> Result<Arc<str>, Wrong> {
+        let Some(key) = &event.key else {
+            return Ok(self.no_key.clone());
+        };
+        // 7 and "7" would be one name.
+        let is_number = matches!(key, Name::Number(_));
+        let (numbers, since) = *self.keys_are_numbers.get_or_insert((is_number, line));
+        if is_number != numbers {
+            let (this, that) = if is_number {
+                ("number", "text")
+            } else {
+                ("text", "number")
+            };
+            let message = format!("this key is a {this}, and that of line {since} is a {that}");
+            return Err(Wrong::new(Part::Key, message).expected("keys of one kind"));
+        }
+        let name = key.to_text();
+        let known = self.history.find_key(&name);
+        Ok(known.map_or_else(|| Arc::from(&*name), |id| self.history.key_name(id).clone()))
+    }
+
+    fn session(&mut self, event: &Event<'_>, thread: u32, number: i64) -> SessionId {
+        let name = match &event.session {
+            None => SessionName::OfProcess(thread),
+            Some(Name::Number(number)) => SessionName::Number(*number),
+            Some(Name::Text(text)) => SessionName::Text(Arc::from(&**text)),
+        };
+        if let Some(&session) = self.sessions.get(&name) {
+            return session;
+        }
+        let session =
+            SessionId(u32::try_from(self.users.len()).expect("fewer sessions than events"));
+        let user = match &name {
+            SessionName::OfProcess(_) => format!("process {number}"),
+            SessionName::Number(number) => format!("session {number}"),
+            SessionName::Text(text) => text.to_string(),
+        };
+        self.users.push(user.into());
+        self.sessions.insert(name, session);
+        session
+    }
+
+    fn user(&mut self, event: &Event<'_>, session: SessionId) -> Arc<str> {
+        let known = &mut self.users[session.0 as usize];
+        if let Some(user) = event.user.as_deref()
+            && **known != *user
+        {
+            *known = Arc::from(user);
+        }
+        known.clone()
+    }
+
+    fn node(&mut self, name: &str) -> Arc<str> {
+        if let Some(known) = self.nodes.get(name) {
+            return known.clone();
+        }
+        let name: Arc<str> = name.into();
+        self.nodes.insert(name.clone());
+        name
+    }
+
+    fn already_open(&self, number: i64, id: OperationId, since: usize) -> Wrong {
+        let function = self.history.operation(id).function.name();
+        let message = format!(
+            "process {number} begins an operation, and its {function} of line {since} has not ended"
+        );
+        Wrong::new(Part::Process, message)
+            .expected("the end of that one first: a process has one operation open at a time")
+            .help("a line may be duplicated or missing; a client with several threads has several processes")
+            .about_order()
+    }
+}
+
+/// The mistake of an event without a time where line `since` has one.
+pub(super) fn without_time(since: usize) -> Wrong {
+    Wrong::new(Part::Whole, "the event has no `time`").expected(format!(
+        "a time on all events, as on line {since}, or on none"
+    ))
+}
+
+/// Whoever means nothing says so: the answer may stand under another name.
+fn without_answer(function: &Function) -> Wrong {
+    let name = function.name();
+    Wrong::new(
+        Part::Whole,
+        format!("the end of this {name} has no `value`, so nobody knows what it returned"),
+    )
+    .expected("a `value`: what it returned, or null where that was nothing")
+}
+
+fn without_invocation(number: i64) -> Wrong {
+    Wrong::new(
+        Part::Process,
+        format!("process {number} ends an operation, and has none open"),
+    )
+    .expected("its `invoke` first")
+    .help("a line may be missing or duplicated")
+    .about_order()
+}

@@ -1,0 +1,165 @@
+//! The functions of all formats, by name, and the shapes of what they carry and return.
+
+use seedbed_checkers::history::{Function, Value};
+use seedbed_text::near::{alternatives, nearest, quoted};
+
+use super::Add;
+use super::event::{Event, Part, Wrong};
+use super::json::VALUES;
+
+/// The names of functions. `get` and `put` are synonyms of `read` and `write`.
+const NAMES: [&str; 17] = [
+    "read", "get", "write", "put", "delete", "cas", "append", "add", "insert", "remove",
+    "contains", "enqueue", "dequeue", "acquire", "release", "create", "execute",
+];
+
+/// The function of this name, with what its invocation carries; null is `None`.
+pub(super) fn invoked(name: &str, value: Option<&Value>, add: Add) -> Result<Function, Wrong> {
+    let argument = |what: &str| {
+        value.cloned().ok_or_else(|| {
+            Wrong::new(Part::Value, format!("this {name} has no value"))
+                .expected(format!("{what}: {VALUES}"))
+        })
+    };
+    Ok(match name {
+        // Its value stands on its end. Some tools fill it in at the beginning too.
+        "read" | "get" => Function::Read,
+        "write" | "put" => Function::Write(argument("what is written")?),
+        "delete" => Function::Delete,
+        "cas" => compare_and_set(value)?,
+        "append" => Function::Append(argument("what is appended")?),
+        "add" if add == Add::Element => Function::Insert(argument("the element")?),
+        "add" => match value {
+            Some(Value::Int(amount)) => Function::Add(*amount),
+            _ => {
+                let wrong = Wrong::new(Part::Value, "an add carries the number that it adds");
+                return Err(wrong
+                    .expected("a whole number of 64 bits")
+                    .help("where `add` puts an element into a set, say `--model set`"));
+            }
+        },
+        "insert" => Function::Insert(argument("the element")?),
+        "remove" => Function::Remove(argument("the element")?),
+        "contains" => Function::Contains(argument("the element")?),
+        "enqueue" => Function::Enqueue(argument("the element")?),
+        "dequeue" => Function::Dequeue,
+        "acquire" => Function::Acquire,
+        "release" => Function::Release,
+        "create" => Function::Create(argument("what is created")?),
+        "execute" => Function::Execute(argument("the statement")?),
+        _ => return Err(unknown(name)),
+    })
+}
+
+/// Whether the function of this name asks for something: its value stands on its end.
+pub(super) fn asks(name: &str) -> bool {
+    ["read", "get", "dequeue", "contains", "create", "execute"].contains(&name)
+}
+
+/// Whether the function of this name carries no value.
+pub(super) fn carries_nothing(name: &str) -> bool {
+    ["read", "get", "dequeue", "delete", "acquire", "release"].contains(&name)
+}
+
+/// What Jepsen calls functions that are transactions.
+const TRANSACTIONS: [&str; 2] = ["txn", "transaction"];
+
+/// What a transaction is made of, by the first word of each part: `[:r 6 nil]`, `[:append 6 1]`.
+const MICRO_OPERATIONS: [&str; 9] = [
+    "r", "w", "read", "write", "append", "get", "put", "add", "delete",
+];
+
+/// Whether a value is a transaction of Jepsen's: `[[:w 7 1] [:r 6 nil]]`.
+pub(super) fn is_transaction(value: &Value) -> bool {
+    let is_micro_operation = |part: &Value| match part.as_list() {
+        Some([Value::Text(name), Value::Int(_) | Value::Text(_), _]) => {
+            MICRO_OPERATIONS.contains(&name.trim_start_matches(':'))
+        }
+        _ => false,
+    };
+    value
+        .as_list()
+        .is_some_and(|parts| !parts.is_empty() && parts.iter().all(is_micro_operation))
+}
+
+/// Refuses Jepsen's transactions by their name. Taken for values of one register, healthy ones would look broken.
+pub(super) fn refuse_transaction(event: &Event<'_>) -> Result<(), Wrong> {
+    let name = event.function.as_deref().unwrap_or_default();
+    let part = if TRANSACTIONS.contains(&name) {
+        Part::Function
+    } else if event.value.as_ref().is_some_and(is_transaction) {
+        Part::Value
+    } else {
+        return Ok(());
+    };
+    Err(transaction(part))
+}
+
+/// The mistake of a transaction.
+pub(super) fn transaction(part: Part) -> Wrong {
+    Wrong::new(
+        part,
+        "this is a transaction, and no model here judges transactions",
+    )
+    .expected("operations on one key each, such as a read or a write")
+    .help("Elle judges histories of transactions: https://github.com/jepsen-io/elle")
+}
+
+/// Whether two names are those of one function.
+pub(super) fn are_one(name: &str, function: &Function, add: Add) -> bool {
+    match name {
+        "get" => matches!(function, Function::Read),
+        "put" => matches!(function, Function::Write(_)),
+        "add" if add == Add::Element => matches!(function, Function::Insert(_)),
+        _ => function.name() == name,
+    }
+}
+
+fn unknown(name: &str) -> Wrong {
+    let wrong = Wrong::new(
+        Part::Function,
+        format!("no model knows the function {}", quoted(name)),
+    );
+    let wrong = wrong.expected(alternatives(NAMES));
+    match nearest(name, NAMES) {
+        Some(near) => wrong.help(format!("did you mean `{near}`?")),
+        None => wrong,
+    }
+}
+
+fn compare_and_set(value: Option<&Value>) -> Result<Function, Wrong> {
+    let pair = value.and_then(Value::as_list);
+    match pair {
+        Some([expected, new]) if *new != Value::Null => Ok(Function::CompareAndSet {
+            expected: (*expected != Value::Null).then(|| expected.clone()),
+            new: new.clone(),
+        }),
+        _ => Err(Wrong::new(
+            Part::Value,
+            "a cas carries what it expects and what it sets",
+        )
+        .expected("a list of two, `[expected, new]`, of which the first may be null: absent")),
+    }
+}
+
+/// What an operation returned, from the value on its `ok`.
+pub(super) fn returned(function: &Function, value: Option<Value>) -> Result<Option<Value>, Wrong> {
+    match function {
+        Function::Read | Function::Dequeue | Function::Execute(_) => Ok(value),
+        Function::Create(_) if value.is_some() => Ok(value),
+        Function::Create(_) => Err(Wrong::new(
+            Part::Value,
+            "a create returns what the store called the new one",
+        )
+        .expected("a number or a text")),
+        Function::Contains(_) => match value {
+            Some(Value::Bool(_)) => Ok(value),
+            _ => Err(Wrong::new(
+                Part::Value,
+                "a contains returns whether the element is there",
+            )
+            .expected("`true` or `false`")),
+        },
+        _ => Ok(None),
+    }
+}

@@ -1,0 +1,344 @@
+//! Operations as Porcupine has them, in JSON: `{"client":0,"input":{"op":"put","key":"x","value":"1"},"output":null,"call":10,"return":20}`.
+//!
+//! In one list or one after the other. Porcupine leaves input and output to its models, so their shape is settled here:
+//! - `input` is an object with the function under `op` (or `f`), and `key` and `value` where it has them; a cas has
+//!   `value: [expected, new]`, or `expected` and `new`. A function without anything else may stand alone: `"read"`.
+//! - `output` is what was returned, alone or under `value`; for a cas a truth, alone or under `ok`; for other updates it is
+//!   not looked at. `{"unknown": true}` says that nobody knows, and so does an `err` or `error` that is neither empty nor OK.
+//!   A read with `exists` or `found` set to false returned nothing, whatever its `value`.
+//! - `call` and `return` are numbers, in nanoseconds if they are to mean something. Without a `return` it never returned.
+//! - Names are those of Porcupine's struct too (`ClientId`, `Input`, …): case and `_` do not count.
+//!
+//! The rules are those of Porcupine's models. A cas that was refused found something else than it expected. And where reads
+//! return the empty text, as its key-value model does for a missing key, that is what an absent key returns; it is nothing here.
+//!
+//! The order is that of the times. **At one instant calls come before returns**, as Porcupine sorts them, so that
+//! operations which touch are concurrent; only a client's own call comes after its own return. Times are told since the
+//! first call.
+//!
+//! Clients need no names there, and many programs leave all of them at 0. So operations that overlap under one name are those
+//! of different clients, and as nobody knows whose the others are, each operation of such a name is a session of its own.
+
+mod form;
+
+use std::borrow::Cow;
+
+use seedbed_checkers::history::Value;
+use seedbed_text::diagnostic::{Origin, Problem};
+
+use super::builder::{Builder, Ends};
+use super::event::{Event, Kind, Name};
+use super::ignored::IgnoredFields;
+use super::json::Json;
+use super::timeline::rank;
+use super::{Conventions, Format, Hints, Imported, Mistake, detect};
+use form::Form;
+
+/// An operation, understood.
+#[derive(Debug)]
+struct Operation {
+    client: Option<i64>,
+    function: String,
+    key: Option<Name<'static>>,
+    argument: Option<Value>,
+    output: Output,
+    call: i64,
+    returns: Option<i64>,
+    origin: Origin,
+}
+
+/// How an operation ended, and what it returned.
+#[derive(Debug, Default)]
+struct Output {
+    kind: Option<Kind>,
+    returned: Option<Value>,
+    /// Why nobody knows.
+    error: Option<String>,
+    /// Whether it says of a key whether it is there.
+    says_existence: bool,
+}
+
+impl Output {
+    fn new(kind: Kind, returned: Option<Value>) -> Self {
+        Self {
+            kind: Some(kind),
+            returned,
+            ..Self::default()
+        }
+    }
+}
+
+/// Reads operations, and orders them once all are there.
+#[derive(Debug)]
+pub(super) struct Reader {
+    hints: Hints,
+    operations: Vec<Operation>,
+    ignored: IgnoredFields,
+}
+
+/// An end of an operation, in its place: time, then rank at that instant.
+#[derive(Debug)]
+struct End {
+    time: i64,
+    rank: u32,
+    is_return: bool,
+    operation: usize,
+}
+
+/// Who did an operation.
+#[derive(Clone, Debug)]
+struct Doer {
+    process: i64,
+    session: Name<'static>,
+}
+
+impl Reader {
+    pub(super) fn new(hints: Hints) -> Self {
+        Self {
+            hints,
+            operations: Vec::new(),
+            ignored: IgnoredFields::default(),
+        }
+    }
+
+    pub(super) fn take(&mut self, text: &str, origin: Origin) -> Result<(), Problem> {
+        let Json::Object(object) = Json::parse(text)? else {
+            return Err(
+                Problem::new(0..text.len(), "this is not an operation").expected("an object")
+            );
+        };
+        let form = Form { text, object };
+        let operation = form.operation(origin)?;
+        form.note_ignored(&operation.function, origin.line, &mut self.ignored);
+        self.operations.push(operation);
+        Ok(())
+    }
+
+    pub(super) fn finish(mut self, end: Origin) -> Result<Imported, Box<Mistake>> {
+        let Some(first) = self.operations.iter().map(|operation| operation.call).min() else {
+            return Err(Mistake::new(detect::empty(), "", end));
+        };
+        let conventions = Conventions {
+            empty_text_is_nothing: self.empty_text_is_nothing(),
+            ..Conventions::default()
+        };
+        if conventions.empty_text_is_nothing {
+            self.operations
+                .iter_mut()
+                .try_for_each(Operation::without_empty_texts)?;
+        }
+        let (ends, doers) = self.in_order();
+        let mut builder = Builder::new(self.hints.add, Ends::Repeat);
+        for end in ends {
+            let operation = &mut self.operations[end.operation];
+            let doer = &doers[end.operation];
+            let kind = if end.is_return {
+                operation.output.kind.unwrap_or(Kind::Info)
+            } else {
+                Kind::Invoke
+            };
+            let event = Event {
+                process: doer.process,
+                kind,
+                function: (!end.is_return).then(|| Cow::Owned(operation.function.clone())),
+                key: if end.is_return {
+                    None
+                } else {
+                    operation.key.take()
+                },
+                value: if end.is_return {
+                    operation.output.returned.take()
+                } else {
+                    operation.argument.take()
+                },
+                has_value: true,
+                time: Some(end.time.abs_diff(first)),
+                index: None,
+                node: None,
+                session: Some(doer.session.clone()),
+                user: Some(Cow::Owned(format!("process {}", doer.process))),
+                error: operation
+                    .output
+                    .error
+                    .take_if(|_| end.is_return)
+                    .map(Cow::Owned),
+            };
+            let origin = operation.origin;
+            let id = builder
+                .take(&event, origin.line)
+                .map_err(|wrong| Mistake::new(wrong.at(0..0), "", origin))?;
+            if kind == Kind::Fail {
+                builder.note_mismatch(id);
+            }
+        }
+        Ok(builder.into_imported(Format::Porcupine, conventions, self.ignored))
+    }
+
+    /// Whether the file tells of absent keys by the empty text. Texts that grow begin with it anyway.
+    fn empty_text_is_nothing(&self) -> bool {
+        let is_empty = |value: &Option<Value>| value.as_ref().and_then(Value::as_text) == Some("");
+        let reads_nothing = |it: &Operation| {
+            ["read", "get"].contains(&&*it.function) && is_empty(&it.output.returned)
+        };
+        let says_otherwise = |it: &Operation| it.function == "append" || it.output.says_existence;
+        self.operations.iter().any(reads_nothing) && !self.operations.iter().any(says_otherwise)
+    }
+
+    /// All ends, in the order of the history, and who did each operation. See the [module](self) for ties.
+    fn in_order(&self) -> (Vec<End>, Vec<Doer>) {
+        let mut by_client: Vec<usize> = (0..self.operations.len()).collect();
+        // A call and return at one instant come before a longer operation from there.
+        by_client.sort_unstable_by_key(|&n| {
+            let it = &self.operations[n];
+            (it.client, it.call, it.returns.unwrap_or(i64::MAX), n)
+        });
+        let last_client = self.operations.iter().filter_map(|it| it.client).max();
+        let mut clients = Clients {
+            operations: &self.operations,
+            next_process: last_client.map_or(0, |client| client.saturating_add(1)),
+            ends: Vec::with_capacity(2 * by_client.len()),
+            doers: vec![
+                Doer {
+                    process: 0,
+                    session: Name::Number(0),
+                };
+                by_client.len()
+            ],
+        };
+        for own in by_client
+            .chunk_by(|&one, &other| self.operations[one].client == self.operations[other].client)
+        {
+            match self.operations[own[0]].client {
+                Some(client) if !self.overlap(own) => clients.add_one(client, own),
+                client => clients.add_several(client, own),
+            }
+        }
+        let Clients {
+            mut ends, doers, ..
+        } = clients;
+        ends.sort_unstable_by_key(|end| (end.time, end.rank, end.is_return, end.operation));
+        (ends, doers)
+    }
+
+    /// Whether any of a client's operations, sorted by their calls, began before the one before had returned.
+    fn overlap(&self, own: &[usize]) -> bool {
+        own.windows(2).any(|pair| {
+            let (one, other) = (&self.operations[pair[0]], &self.operations[pair[1]]);
+            one.returns.is_none_or(|returned| returned > other.call)
+        })
+    }
+}
+
+/// Gives each operation a process and a session, and its ends their ranks.
+struct Clients<'a> {
+    operations: &'a [Operation],
+    next_process: i64,
+    ends: Vec<End>,
+    doers: Vec<Doer>,
+}
+
+impl Clients<'_> {
+    fn fresh_process(&mut self) -> i64 {
+        self.next_process = self.next_process.saturating_add(1);
+        self.next_process - 1
+    }
+
+    /// A client that does one thing after the other.
+    fn add_one(&mut self, client: i64, own: &[usize]) {
+        let session = Name::Text(Cow::Owned(format!("client {client}")));
+        let mut process = client;
+        let mut last = None;
+        for &n in own {
+            last = Some(self.add_ends(n, last));
+            self.doers[n] = Doer {
+                process,
+                session: session.clone(),
+            };
+            if self.operations[n].output.kind == Some(Kind::Info) {
+                // It may still take effect, beside what the client does next.
+                process = self.fresh_process();
+            }
+        }
+    }
+
+    /// Operations of nobody knows how many clients, on as few processes as can be.
+    fn add_several(&mut self, client: Option<i64>, own: &[usize]) {
+        let mut free: Vec<(i64, i64)> = client
+            .map(|client| (i64::MIN, client))
+            .into_iter()
+            .collect();
+        for &n in own {
+            self.add_ends(n, None);
+            let operation = &self.operations[n];
+            let at = free.iter().position(|&(since, _)| since < operation.call);
+            let process = match at {
+                Some(at) => free.swap_remove(at).1,
+                None => self.fresh_process(),
+            };
+            self.doers[n] = Doer {
+                process,
+                session: Name::Number(n as i64),
+            };
+            let operation = &self.operations[n];
+            if let Some(returned) = operation.returns
+                && operation.output.kind != Some(Kind::Info)
+            {
+                free.push((returned, process));
+            }
+        }
+    }
+
+    /// `last` is the time and rank of the return before which the call can't come. Returns those of its own return.
+    fn add_ends(&mut self, n: usize, last: Option<(i64, u32)>) -> (i64, u32) {
+        let operation = &self.operations[n];
+        let mut last = (operation.call, rank(last, operation.call, false));
+        let mut end = |(time, rank), is_return| {
+            self.ends.push(End {
+                time,
+                rank,
+                is_return,
+                operation: n,
+            });
+        };
+        end(last, false);
+        if let Some(time) = operation.returns {
+            last = (time, rank(Some(last), time, true));
+            end(last, true);
+        }
+        last
+    }
+}
+
+impl Operation {
+    /// The same where the empty text and an absent key are one.
+    fn without_empty_texts(&mut self) -> Result<(), Box<Mistake>> {
+        let is_empty = |value: &Value| value.as_text() == Some("");
+        self.output.returned.take_if(|value| is_empty(value));
+        match &*self.function {
+            "write" | "put" if self.argument.as_ref().is_some_and(is_empty) => {
+                "delete".clone_into(&mut self.function);
+                self.argument = None;
+            }
+            "cas" => {
+                let pair = self.argument.as_ref().and_then(Value::as_list);
+                let Some([expected, new]) = pair else {
+                    return Ok(());
+                };
+                if is_empty(new) {
+                    let problem = Problem::new(
+                        0..0,
+                        "this cas sets the empty text, and reads of this file return that for absent keys",
+                    );
+                    let problem =
+                        problem.expected("another value, or `{\"exists\":false}` for absent keys");
+                    return Err(Mistake::new(problem, "", self.origin));
+                }
+                if is_empty(expected) {
+                    self.argument = Some(Value::List([Value::Null, new.clone()].into()));
+                }
+            }
+            _ => {}
+        }
+        Ok(())
+    }
+}

@@ -1,0 +1,331 @@
+//! Engines whose files are written from front to back, as rows of boxes.
+
+use seedbed_storage::lsm::policy::{LevelLimit, RangeEnd};
+use seedbed_storage::lsm::{LsmLevel, LsmMemtable, LsmShape, LsmTable};
+use seedbed_storage::{LogFile, SegmentView};
+use seedbed_view::view::{BarsView, PartKind, PartView, RowView, bytes};
+
+use super::{KeyWords, count};
+
+/// A row from end to end.
+const WHOLE: u64 = 1000;
+
+/// Boxes beside each other, each as wide as its bytes are of `whole`; empty ones are left out.
+fn beside(whole: u64, boxes: &[(PartKind, u64, &str)]) -> Vec<PartView> {
+    let mut before = 0;
+    let mut parts = Vec::new();
+    for (kind, size, what) in boxes.iter().filter(|(_, size, _)| *size > 0) {
+        let from = per_mille(before, whole);
+        before += size;
+        parts.push(PartView {
+            kind: *kind,
+            size: *size,
+            from,
+            to: per_mille(before, whole),
+            label: String::new(),
+            words: format!("{} {what}", bytes(*size)),
+        });
+    }
+    parts
+}
+
+fn per_mille(part: u64, whole: u64) -> u64 {
+    let scaled = u128::from(part) * u128::from(WHOLE) / u128::from(whole.max(1));
+    scaled.min(u128::from(WHOLE)) as u64
+}
+
+pub(super) fn of_log(log: &LogFile) -> BarsView {
+    let open = log.bytes.saturating_sub(log.durable_bytes);
+    BarsView {
+        legend: vec![
+            (PartKind::Live, "durable"),
+            (PartKind::Mark, "not yet durable"),
+        ],
+        scale: "the whole file, from its first byte to its last".to_owned(),
+        rows: vec![RowView {
+            name: log.file.clone(),
+            note: format!("{}, {}", bytes(log.bytes), batches(log.batches)),
+            parts: beside(
+                log.bytes,
+                &[
+                    (PartKind::Live, log.durable_bytes, "durable"),
+                    (PartKind::Mark, open, "not yet durable"),
+                ],
+            ),
+            may_go: false,
+        }],
+    }
+}
+
+fn batches(number: u64) -> String {
+    match number {
+        1 => "1 batch".to_owned(),
+        _ => format!("{number} batches"),
+    }
+}
+
+pub(super) fn of_segments(segments: &[SegmentView]) -> BarsView {
+    let largest = segments.iter().map(|it| it.bytes).max().unwrap_or(1);
+    BarsView {
+        legend: vec![
+            (PartKind::Live, "live"),
+            (PartKind::Busy, "live, merging"),
+            (PartKind::Mark, "tombstones"),
+            (PartKind::Dead, "dead (replaced or deleted)"),
+        ],
+        scale: format!("widths are bytes; full width {}", bytes(largest)),
+        rows: segments
+            .iter()
+            .rev()
+            .map(|it| segment_row(it, largest))
+            .collect(),
+    }
+}
+
+/// What a segment is, in a word or two.
+pub(in crate::store) fn segment_role(it: &SegmentView) -> &'static str {
+    match (it.is_active, it.is_merged, it.has_hint) {
+        (true, ..) => "active",
+        (_, true, true) => "merged, with a hint",
+        (_, true, false) => "merged",
+        (_, false, true) => "frozen, with a hint",
+        (_, false, false) => "frozen",
+    }
+}
+
+fn segment_row(it: &SegmentView, largest: u64) -> RowView {
+    let live = match it.is_merging {
+        true => PartKind::Busy,
+        false => PartKind::Live,
+    };
+    let numbers = match (it.first, it.last) {
+        (first, last) if first == last => format!("segment {first}"),
+        (first, last) => format!("segment {first}–{last}"),
+    };
+    let dead = it.dead_bytes.saturating_mul(100) / it.bytes.max(1);
+    RowView {
+        name: numbers,
+        note: format!("{}, {dead} % dead, {}", bytes(it.bytes), segment_role(it)),
+        parts: beside(
+            largest,
+            &[
+                (live, it.live_bytes, "live"),
+                (PartKind::Mark, it.tombstone_bytes, "of tombstones"),
+                (PartKind::Dead, it.dead_bytes, "dead"),
+            ],
+        ),
+        may_go: !it.is_active && !it.is_merging && !it.is_merged,
+    }
+}
+
+pub(super) fn of_lsm(shape: &LsmShape, key_words: KeyWords) -> BarsView {
+    let axis = Axis::of(shape);
+    let frozen = shape.memtables.len().saturating_sub(1);
+    let memtables = shape.memtables.iter().enumerate().map(|(index, it)| {
+        let is_flushing = index > 0 && index == frozen && shape.is_flushing;
+        memtable_row(shape, it, index > 0, is_flushing)
+    });
+    let levels = shape
+        .levels
+        .iter()
+        .flat_map(|it| level_rows(shape, it, &axis, key_words));
+    BarsView {
+        legend: vec![
+            (PartKind::Live, "table with its number"),
+            (PartKind::Busy, "in progress"),
+            (PartKind::Mark, "in memory"),
+        ],
+        scale: match axis.words(key_words) {
+            Some(words) => format!("tables are placed by key range, {words}"),
+            None => "there is no table yet".to_owned(),
+        },
+        rows: memtables.chain(levels).collect(),
+    }
+}
+
+fn memtable_row(shape: &LsmShape, it: &LsmMemtable, is_frozen: bool, is_flushing: bool) -> RowView {
+    let kind = match is_flushing {
+        true => PartKind::Busy,
+        false => PartKind::Mark,
+    };
+    let most = shape.memtable_bytes_max.max(1);
+    let name = match is_frozen {
+        true => "  frozen",
+        false => "memtable",
+    };
+    let size = match is_frozen {
+        true => bytes(it.bytes),
+        false => format!("{} of {}", bytes(it.bytes), bytes(most)),
+    };
+    let mut parts = beside(most, &[(kind, it.bytes.min(most), "")]);
+    for part in &mut parts {
+        part.size = it.bytes;
+        part.words = format!("{}, log {}", bytes(it.bytes), it.log);
+    }
+    RowView {
+        name: name.to_owned(),
+        note: format!(
+            "{size}, {}; log {}",
+            count(it.keys, "key"),
+            bytes(it.log_bytes)
+        ),
+        parts,
+        may_go: false,
+    }
+}
+
+/// A row for each run, so that one sees how many a read must look into.
+fn level_rows(
+    shape: &LsmShape,
+    level: &LsmLevel,
+    axis: &Axis<'_>,
+    key_words: KeyWords,
+) -> Vec<RowView> {
+    let held: u64 = level.runs.iter().flatten().map(|it| it.bytes).sum();
+    let note = match level.limit {
+        Some(LevelLimit::Runs(most)) => {
+            format!("{} of {most} runs, {}", level.runs.len(), bytes(held))
+        }
+        Some(LevelLimit::Bytes(most)) => format!(
+            "{} of {}, {} %",
+            bytes(held),
+            bytes(most),
+            held.saturating_mul(100) / most.max(1)
+        ),
+        None => format!("{}, {}", count(level.runs.len() as u64, "run"), bytes(held)),
+    };
+    let row = |(index, run): (usize, &Vec<LsmTable>)| RowView {
+        name: match (index, level.runs.len()) {
+            (0, _) => format!("level {}", level.level),
+            (index, _) => format!("  run {}", index + 1),
+        },
+        note: match index {
+            0 => note.clone(),
+            _ => String::new(),
+        },
+        parts: run
+            .iter()
+            .map(|it| table_part(shape, it, axis, key_words))
+            .collect(),
+        may_go: index > 0,
+    };
+    match level.runs.is_empty() {
+        true => vec![RowView {
+            name: format!("level {}", level.level),
+            note,
+            parts: Vec::new(),
+            may_go: false,
+        }],
+        false => level.runs.iter().enumerate().map(row).collect(),
+    }
+}
+
+fn table_part(shape: &LsmShape, it: &LsmTable, axis: &Axis<'_>, key_words: KeyWords) -> PartView {
+    let (from, to) = axis.place(it);
+    let words = |key: &[u8]| key_words(key).unwrap_or_else(|| "its own rows".to_owned());
+    let last = match it.range.end {
+        RangeEnd::Inclusive => words(&it.range.largest),
+        RangeEnd::Exclusive => format!("before {}", words(&it.range.largest)),
+        RangeEnd::Unbounded => "past the last".to_owned(),
+    };
+    PartView {
+        kind: match shape.merging.contains(&it.id) {
+            true => PartKind::Busy,
+            false => PartKind::Live,
+        },
+        size: it.bytes,
+        from,
+        to,
+        label: it.id.to_string(),
+        words: format!(
+            "{}: {}, {}, {} deletes, {} of filter, keys {} to {last}",
+            it.file,
+            bytes(it.bytes),
+            match it.entries {
+                1 => "1 entry".to_owned(),
+                entries => format!("{entries} entries"),
+            },
+            it.tombstones + it.range_deletes,
+            bytes(it.filter_bytes),
+            words(&it.range.smallest),
+        ),
+    }
+}
+
+/// Where keys stand from left to right: the ends of all tables in order, as far apart as there are bytes between them. So a
+/// table is about as wide as it is large, and what overlaps it stands above or below it.
+struct Axis<'a> {
+    ends: Vec<&'a [u8]>,
+    /// Bytes of all tables before each end.
+    before: Vec<u64>,
+}
+
+impl<'a> Axis<'a> {
+    fn of(shape: &'a LsmShape) -> Self {
+        let tables = || shape.levels.iter().flat_map(|it| it.runs.iter().flatten());
+        let smallest = tables().map(|it| &it.range.smallest[..]);
+        let bounded = tables().filter(|it| it.range.end != RangeEnd::Unbounded);
+        let largest = bounded.map(|it| &it.range.largest[..]);
+        let mut ends: Vec<_> = smallest.chain(largest).collect();
+        ends.sort_unstable();
+        ends.dedup();
+        let mut axis = Self {
+            before: vec![0; ends.len()],
+            ends,
+        };
+        axis.weigh(tables());
+        axis
+    }
+
+    /// Spreads the bytes of each table evenly over the stretches that it covers, and adds them up.
+    fn weigh(&mut self, tables: impl Iterator<Item = &'a LsmTable>) {
+        let mut stretches = vec![0_u64; self.ends.len()];
+        for table in tables {
+            let (from, to) = self.covers(table);
+            let each = table.bytes / (to - from).max(1) as u64;
+            for stretch in &mut stretches[from..to] {
+                *stretch += each;
+            }
+        }
+        let mut sum = 0;
+        for (before, stretch) in self.before.iter_mut().zip(stretches) {
+            *before = sum;
+            sum += stretch;
+        }
+    }
+
+    /// The places among the ends where a table begins and ends.
+    fn covers(&self, table: &LsmTable) -> (usize, usize) {
+        let at = |key: &[u8]| self.ends.partition_point(|end| *end < key);
+        let to = match table.range.end {
+            RangeEnd::Unbounded => self.ends.len() - 1,
+            RangeEnd::Inclusive | RangeEnd::Exclusive => at(&table.range.largest),
+        };
+        let from = at(&table.range.smallest);
+        (from, to.max(from))
+    }
+
+    /// The first key and the last one that have words.
+    fn words(&self, key_words: KeyWords) -> Option<String> {
+        let mut words = self.ends.iter().filter_map(|key| key_words(key));
+        let first = words.next()?;
+        Some(match words.next_back() {
+            Some(last) => format!("from {first} to {last}"),
+            None => format!("up to {first}"),
+        })
+    }
+
+    fn place(&self, table: &LsmTable) -> (u64, u64) {
+        match self.before.last() {
+            // One key in all: it fills the row.
+            None | Some(0) => (0, WHOLE),
+            Some(&all) => {
+                let (from, to) = self.covers(table);
+                (
+                    per_mille(self.before[from], all),
+                    per_mille(self.before[to], all),
+                )
+            }
+        }
+    }
+}

@@ -1,0 +1,238 @@
+//! What is wrong with a file, and where: scenario files, and histories that other programs wrote.
+
+use std::fmt;
+use std::ops::Range;
+
+use annotate_snippets::renderer::{Ansi256Color, Style};
+use annotate_snippets::{AnnotationKind, Group, Level, Renderer, Snippet};
+
+use crate::visible;
+
+/// One mistake in a file.
+///
+/// Prints without colours, the place first, so that terminals and editors can make a link of it:
+///
+/// ```text
+/// lag.toml:3:1: error: the scenario has no field `titel`
+///   |
+/// 3 | titel = "Reading your own writes"
+///   | ^^^^^ expected one of `title`, `chapter`, …
+///   |
+///   = help: did you mean `title`?
+/// ```
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Diagnostic {
+    /// The file, as the caller named it.
+    pub file: String,
+    /// The line, from 1.
+    pub line: usize,
+    /// The column, from 1, in characters.
+    pub column: usize,
+    /// Where in the file's text, in bytes.
+    pub span: Range<usize>,
+    /// What is wrong.
+    pub message: String,
+    /// What would have been right.
+    pub expected: Option<String>,
+    /// What to do about it: a near miss, most of the time.
+    pub help: Option<String>,
+    /// The line itself, or the part of it around the place.
+    excerpt: String,
+    /// Where in the line, in bytes.
+    excerpt_span: Range<usize>,
+}
+
+impl Diagnostic {
+    /// A mistake at `span` of a file's `text`, for files that other crates read.
+    pub fn new(file: &str, text: &str, span: Range<usize>, message: &str) -> Self {
+        locate(file, text, Problem::new(span, message))
+    }
+
+    /// The same as it prints, with ANSI colours.
+    pub fn coloured(&self) -> String {
+        // The terminal's background is unknown. This colour is legible on both white and black; the usual cyan and blue are not.
+        let bold = Style::new().bold();
+        let error = bold.fg_color(Some(Ansi256Color(163).into()));
+        self.render(&Renderer::plain().error(error).help(bold).line_num(bold))
+    }
+
+    fn render(&self, renderer: &Renderer) -> String {
+        let file = visible::line(&self.file);
+        let place = format!("{file}:{}:{}", self.line, self.column);
+        if self.excerpt.is_empty() {
+            return self.render_bare(&place);
+        }
+        let expected = self.expected.as_deref().map(visible::line);
+        let (excerpt, marked) = self.visible_excerpt();
+        let mark = AnnotationKind::Primary
+            .span(marked)
+            .label(expected.map(|it| format!("expected {it}")));
+        let snippet = Snippet::source(excerpt)
+            .line_start(self.line)
+            .annotation(mark);
+        let mut group = Group::with_level(Level::ERROR).element(snippet);
+        if let Some(help) = &self.help {
+            group = group.element(Level::HELP.message(visible::line(help)));
+        }
+        let picture = renderer.render(&[group]);
+        let message = visible::line(&self.message);
+        format!("{place}: error: {message}\n{picture}")
+    }
+
+    /// The excerpt as it can be shown, and the bytes of it that are marked.
+    fn visible_excerpt(&self) -> (String, Range<usize>) {
+        let Range { start, end } = self.excerpt_span;
+        let mut excerpt = visible::text(&self.excerpt[..start]).into_owned();
+        let from = excerpt.len();
+        excerpt.push_str(&visible::text(&self.excerpt[start..end]));
+        let to = excerpt.len();
+        excerpt.push_str(&visible::text(&self.excerpt[end..]));
+        (excerpt, from..to)
+    }
+
+    /// Where the text is not at hand any more, or there is none, there is nothing to show it in.
+    fn render_bare(&self, place: &str) -> String {
+        let expected = self
+            .expected
+            .as_ref()
+            .map(|it| format!("\n  = expected {it}"));
+        let help = self.help.as_ref().map(|it| format!("\n  = help: {it}"));
+        let (expected, help) = (expected.unwrap_or_default(), help.unwrap_or_default());
+        let text = format!("{place}: error: {}{expected}{help}", self.message);
+        visible::text(&text).into_owned()
+    }
+}
+
+impl std::error::Error for Diagnostic {}
+
+impl fmt::Display for Diagnostic {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str(&self.render(&Renderer::plain()))
+    }
+}
+
+/// A mistake as the reader finds it; its place is worked out at the end.
+#[derive(Clone, Debug)]
+pub struct Problem {
+    span: Range<usize>,
+    message: String,
+    expected: Option<String>,
+    help: Option<String>,
+}
+
+impl Problem {
+    /// A mistake at `span`, a range of bytes in the text.
+    pub fn new(span: Range<usize>, message: impl Into<String>) -> Self {
+        let message = message.into();
+        Self {
+            span,
+            message,
+            expected: None,
+            help: None,
+        }
+    }
+
+    /// The bytes of the text that are wrong.
+    pub fn span(&self) -> &Range<usize> {
+        &self.span
+    }
+
+    /// Adds what would have been correct.
+    pub fn expected(mut self, expected: impl Into<String>) -> Self {
+        self.expected = Some(expected.into());
+        self
+    }
+
+    /// Adds advice on how to fix the mistake.
+    pub fn help(mut self, help: impl Into<String>) -> Self {
+        self.help = Some(help.into());
+        self
+    }
+
+    /// Help, where there is none yet.
+    pub fn or_help(self, help: impl FnOnce() -> Option<String>) -> Self {
+        match (&self.help, help()) {
+            (None, Some(help)) => self.help(help),
+            _ => self,
+        }
+    }
+
+    /// Help that names what is probably meant.
+    pub fn did_you_mean(self, suggestion: Option<&str>) -> Self {
+        match suggestion {
+            Some(name) => self.help(format!("did you mean `{name}`?")),
+            None => self,
+        }
+    }
+}
+
+/// Where a piece of a file begins.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Origin {
+    /// The line, from 1.
+    pub line: usize,
+    /// The column, from 1, in characters.
+    pub column: usize,
+    /// The bytes before it.
+    pub offset: usize,
+}
+
+impl Origin {
+    /// The beginning of a file.
+    pub const START: Self = Self {
+        line: 1,
+        column: 1,
+        offset: 0,
+    };
+}
+
+impl Problem {
+    /// Its place in a file of which only a piece is at hand. Its span counts from the beginning of the piece.
+    pub fn locate_in(self, file: &str, piece: &str, origin: Origin) -> Diagnostic {
+        let mut found = locate(file, piece, self);
+        if found.line == 1 {
+            found.column += origin.column - 1;
+        }
+        found.line += origin.line - 1;
+        found.span = found.span.start + origin.offset..found.span.end + origin.offset;
+        found
+    }
+}
+
+const EXCERPT_BYTES_BEFORE: usize = 1_000;
+const EXCERPT_BYTES_AFTER: usize = 1_000;
+
+fn locate(file: &str, text: &str, problem: Problem) -> Diagnostic {
+    let start = floor_char(text, problem.span.start);
+    let end = floor_char(text, problem.span.end).max(start);
+    let line_start = text[..start].rfind('\n').map_or(0, |newline| newline + 1);
+    let line_end = text[start..]
+        .find('\n')
+        .map_or(text.len(), |length| start + length);
+    // Of a very long line only the neighbourhood is kept.
+    let shown_start = line_start.max(floor_char(text, start.saturating_sub(EXCERPT_BYTES_BEFORE)));
+    let shown_end = line_end.min(floor_char(text, start + EXCERPT_BYTES_AFTER));
+    let excerpt = text[shown_start..shown_end].trim_end_matches('\r');
+    // A value over several lines is marked where it begins.
+    let excerpt_end = (end - shown_start).min(excerpt.len());
+    let excerpt_start = (start - shown_start).min(excerpt_end);
+    Diagnostic {
+        file: file.to_owned(),
+        line: text[..line_start].matches('\n').count() + 1,
+        column: text[line_start..start].chars().count() + 1,
+        span: start..end,
+        message: problem.message,
+        expected: problem.expected,
+        help: problem.help,
+        excerpt: excerpt.to_owned(),
+        excerpt_span: excerpt_start..excerpt_end,
+    }
+}
+
+fn floor_char(text: &str, index: usize) -> usize {
+    let index = index.min(text.len());
+    (0..=index)
+        .rev()
+        .find(|&at| text.is_char_boundary(at))
+        .unwrap_or(0)
+}

@@ -1,0 +1,94 @@
+//! Locates mistakes and fields in JSON text, for diagnostics.
+
+use std::ops::Range;
+
+use crate::diagnostic::Problem;
+
+/// What serde says is wrong, at its place.
+pub fn syntax_problem(error: &serde_json::Error, text: &str) -> Problem {
+    let message = error.to_string();
+    let end = message.rfind(" at line ").unwrap_or(message.len());
+    let lines_before = text.split_inclusive('\n').take(error.line().max(1) - 1);
+    let line_start: usize = lines_before.map(str::len).sum();
+    let at = (line_start + error.column().max(1) - 1).min(text.len());
+    if error.is_eof() {
+        let end = text.trim_end().len();
+        return Problem::new(
+            end..end,
+            "the file is cut off here, in the middle of an object",
+        )
+        .expected("the rest of it");
+    }
+    Problem::new(at..at + 1, &message[..end])
+}
+
+/// Where a field of an object stands.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct FieldSpan {
+    /// The bytes of the name, including its quotes.
+    pub name: Range<usize>,
+    /// The bytes of the value.
+    pub value: Range<usize>,
+}
+
+/// Where the field `name` of the object that begins at `from` stands in `text`, which is valid JSON. Only asked for when
+/// something is wrong, so that nothing is noted while all is well.
+pub fn find_field(text: &str, from: usize, is_it: impl Fn(&str) -> bool) -> Option<FieldSpan> {
+    let bytes = text.as_bytes();
+    let mut at = skip_blank(bytes, from);
+    if bytes.get(at) != Some(&b'{') {
+        return None;
+    }
+    at += 1;
+    loop {
+        at = skip_blank(bytes, at);
+        if bytes.get(at) == Some(&b',') {
+            at = skip_blank(bytes, at + 1);
+        }
+        if bytes.get(at) != Some(&b'"') {
+            return None;
+        }
+        let name = at..skip_value(bytes, at);
+        at = skip_blank(bytes, name.end);
+        let start = skip_blank(bytes, at + 1);
+        let end = skip_value(bytes, start);
+        let decoded: Result<String, _> = serde_json::from_str(text.get(name.clone())?);
+        if decoded.is_ok_and(|decoded| is_it(&decoded)) {
+            return Some(FieldSpan {
+                name,
+                value: start..end,
+            });
+        }
+        at = end;
+    }
+}
+
+fn skip_blank(bytes: &[u8], from: usize) -> usize {
+    let blank = bytes[from.min(bytes.len())..]
+        .iter()
+        .take_while(|byte| byte.is_ascii_whitespace());
+    from + blank.count()
+}
+
+/// The end of the value that begins at `from`.
+fn skip_value(bytes: &[u8], from: usize) -> usize {
+    let (mut depth, mut in_text, mut at) = (0_usize, false, from);
+    while let Some(&byte) = bytes.get(at) {
+        at += 1;
+        match byte {
+            b'\\' if in_text => at += 1,
+            b'"' => in_text = !in_text,
+            b'{' | b'[' if !in_text => depth += 1,
+            b'}' | b']' if !in_text && depth == 0 => return at - 1,
+            b'}' | b']' if !in_text => depth -= 1,
+            b',' if !in_text && depth == 0 => return at - 1,
+            _ => {}
+        }
+        let is_whole = !in_text && depth == 0 && matches!(byte, b'"' | b'}' | b']');
+        let before_blank = bytes.get(at).is_none_or(u8::is_ascii_whitespace);
+        if is_whole || (!in_text && depth == 0 && before_blank) {
+            return at;
+        }
+    }
+    at.min(bytes.len())
+}

@@ -1,0 +1,8 @@
+#![doc = include_str!("../README.md")]
+
+pub mod diagnostic;
+pub mod encoding;
+pub mod json;
+pub mod near;
+pub mod synonyms;
+pub mod visible;

@@ -1,0 +1,195 @@
+//! What others call the things that scenario files name: people come with the words of the system that they run.
+
+use crate::near::{nearest, plain};
+
+/// Words of scenario files, each with what other systems and books say for it. A word that stands for several things has several
+/// lines; which of them is meant is decided by what can stand in its place.
+pub const SYNONYMS: &[(&str, &[&str])] = &[
+    // Whom a leader waits for, and how far they must be.
+    (
+        "asynchronous",
+        &["async", "none", "nobody", "no", "off", "0"],
+    ),
+    (
+        "all",
+        &["synchronous", "sync", "fully-synchronous", "every"],
+    ),
+    (
+        "any",
+        &[
+            "semi-synchronous",
+            "semisynchronous",
+            "semi-sync",
+            "one",
+            "1",
+        ],
+    ),
+    ("majority", &["quorum", "most", "half"]),
+    ("received", &["in-memory", "memory"]),
+    ("written", &["remote-write", "write"]),
+    (
+        "durable",
+        &["synced", "fsynced", "fsync", "sync", "flushed"],
+    ),
+    ("applied", &["remote-apply", "replayed", "visible"]),
+    // Protocols, services and where clients read.
+    (
+        "single-leader",
+        &[
+            "leader-follower",
+            "leader-based",
+            "primary-backup",
+            "primary-secondary",
+            "primary-replica",
+            "master-slave",
+            "active-passive",
+        ],
+    ),
+    ("chain", &["chain-replication", "craq"]),
+    (
+        "multi-leader",
+        &[
+            "multi-master",
+            "master-master",
+            "active-active",
+            "multi-primary",
+        ],
+    ),
+    ("leaderless", &["dynamo", "dynamo-style"]),
+    ("last-write-wins", &["lww", "last-writer-wins"]),
+    ("cycle", &["reboot", "power-cycle"]),
+    ("tables", &["sql", "relational"]),
+    ("leader", &["primary", "master"]),
+    (
+        "any-follower",
+        &[
+            "follower",
+            "secondary",
+            "replica",
+            "standby",
+            "slave",
+            "any",
+        ],
+    ),
+    (
+        "arbiter",
+        &["sentinel", "witness", "orchestrator", "monitor"],
+    ),
+    // What clients do.
+    ("get", &["read", "select"]),
+    ("put", &["write", "set", "insert", "update", "upsert"]),
+    ("delete", &["remove", "del"]),
+    ("execute", &["query", "sql", "statement"]),
+    ("read", &["get", "select"]),
+    ("write", &["put", "set", "insert", "update"]),
+    // What goes wrong.
+    ("crash", &["kill", "stop", "die", "power-off", "restart"]),
+    ("pause", &["hang", "freeze", "sigstop", "gc", "gc-pause"]),
+    ("partition", &["netsplit", "split", "split-brain"]),
+    ("delay", &["latency", "lag"]),
+    ("loss", &["drop", "packet-loss"]),
+    ("lose", &["drop", "loss", "lost"]),
+    ("lost", &["drop", "dropped"]),
+    ("held", &["queued", "buffered", "kept"]),
+    ("clock-offset", &["clock-skew", "skew"]),
+    ("rate-limit", &["bandwidth", "throttle"]),
+    ("disk-full", &["enospc", "no-space"]),
+    ("bit-rot", &["bit-flip", "corruption"]),
+    ("fifo", &["tcp"]),
+    ("datagram", &["udp"]),
+    // Distributions of delays, arrivals and keys.
+    ("fixed", &["constant"]),
+    ("normal", &["gaussian"]),
+    (
+        "table",
+        &["percentiles", "quantiles", "histogram", "empirical"],
+    ),
+    ("exponential", &["poisson", "random"]),
+    ("even", &["constant", "regular", "fixed", "uniform"]),
+    ("zipf", &["zipfian", "skewed", "hotspot"]),
+    ("in-turn", &["sequential", "round-robin"]),
+    // Engines and logs.
+    ("lsm", &["lsm-tree", "leveldb", "rocksdb"]),
+    ("btree", &["b+tree", "innodb"]),
+    ("hash", &["bitcask"]),
+    ("cow", &["lmdb"]),
+    ("memory", &["in-memory", "ram"]),
+    ("statements", &["statement-based"]),
+    ("rows", &["row-based"]),
+    ("everything", &["all", "forever"]),
+    // What should come out.
+    (
+        "holds",
+        &["pass", "passes", "ok", "true", "kept", "satisfied"],
+    ),
+    ("violated", &["fail", "fails", "failed", "false", "broken"]),
+    (
+        "linearizable",
+        &["strong", "strict", "atomic", "strong-consistency"],
+    ),
+    ("sequential", &["sequential-consistency"]),
+    ("cc", &["causal", "causal-consistency"]),
+    (
+        "convergence",
+        &["eventual", "eventual-consistency", "eventually-consistent"],
+    ),
+    ("read-your-writes", &["ryw", "read-after-write"]),
+    (
+        "durability",
+        &["data-loss", "lost-writes", "no-lost-writes"],
+    ),
+    ("acknowledged-writes-lost", &["lost-writes", "data-loss"]),
+    ("failover-loss-window", &["rpo"]),
+    ("failover-outage", &["rto"]),
+    ("longest-outage", &["downtime"]),
+    ("lag-time", &["lag", "replication-lag"]),
+    ("latency-p50", &["p50", "median"]),
+    ("latency-p99", &["p99"]),
+    ("latency-p999", &["p999", "p99.9"]),
+    // Fields.
+    ("kind", &["type"]),
+    ("do", &["action", "operation", "op"]),
+    ("client_timeout", &["timeout"]),
+    ("rate_per_second", &["rate", "rps", "qps"]),
+    ("rate_per_minute", &["rate"]),
+    ("clients", &["threads", "connections", "concurrency"]),
+    ("value_bytes", &["value-size", "size"]),
+    // Settings of the cluster, as Dynamo, Cassandra, Riak, PostgreSQL, MySQL and MongoDB call them.
+    ("copies", &["n", "n-val", "rf", "replication-factor"]),
+    ("replicas", &["n", "nodes", "servers", "replication-factor"]),
+    ("read", &["r", "read-quorum", "read-consistency"]),
+    ("write", &["w", "write-quorum", "write-consistency"]),
+    ("level", &["cl", "consistency", "consistency-level"]),
+    ("hints", &["hinted-handoff", "hinted-handoff-enabled"]),
+    ("hint_window", &["max-hint-window", "max-hint-window-in-ms"]),
+    ("tombstone_grace", &["gc-grace", "gc-grace-seconds"]),
+    ("virtual_nodes", &["vnodes", "num-tokens"]),
+    ("phi", &["phi-convict-threshold"]),
+    ("conflicts", &["allow-mult", "conflict-resolution"]),
+    (
+        "acknowledgement",
+        &["w", "acks", "write-concern", "synchronous-commit"],
+    ),
+    ("routing", &["read-preference"]),
+    ("heartbeat", &["heartbeat-interval"]),
+    ("election", &["election-timeout"]),
+    ("retention", &["wal-keep-size"]),
+    ("log", &["binlog-format"]),
+    (
+        "site",
+        &["dc", "datacenter", "data-center", "data-centre", "region"],
+    ),
+];
+
+/// What a person means by a word that is none of the candidates: the one that others call so, else the one that is written much
+/// like it.
+pub fn meant<'a>(given: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
+    let candidates: Vec<&str> = candidates.into_iter().collect();
+    let word = plain(given);
+    let mut called_so = SYNONYMS
+        .iter()
+        .filter(|(_, others)| others.contains(&word.as_str()));
+    let by_meaning =
+        called_so.find_map(|(name, _)| candidates.iter().copied().find(|it| it == name));
+    by_meaning.or_else(|| nearest(given, candidates))
+}

@@ -1,0 +1,102 @@
+//! The time axis of a space-time diagram.
+//!
+//! Operations take milliseconds and may lie seconds apart. To scale, their messages would be vertical lines on top of each other. A fitted
+//! axis therefore shortens each long wait between two events, and marks it.
+
+use seedbed_sim::Instant;
+
+use super::scene::{End, Part, Scene};
+
+/// A typical message should cover at least this share of the width.
+const SLANT_MIN: f64 = 0.006;
+
+/// A wait is long from this many typical delays on, and is then as wide as this many.
+const LONG_WAIT: u64 = 3;
+const SHORTENED_WAIT: f64 = 1.5;
+
+/// With more long waits than this, their marks would fill the picture.
+const WAITS_MAX: usize = 40;
+
+/// Maps instants to shares of the width, in straight pieces.
+pub struct Scale {
+    /// Where pieces begin and end, in order, from share 0 to 1.
+    points: Vec<(Instant, f64)>,
+    /// The pieces that are shortened, by the index of their first point.
+    shortened: Vec<usize>,
+}
+
+impl Scale {
+    /// An axis on which distance is proportional to time.
+    pub fn linear(scene: &Scene) -> Self {
+        Self {
+            points: vec![(scene.from, 0.0), (scene.to, 1.0)],
+            shortened: Vec::new(),
+        }
+    }
+
+    /// Linear if messages are slanted that way, or if shortening the waits does not help.
+    pub fn fitted(scene: &Scene) -> Self {
+        let messages = scene
+            .messages
+            .iter()
+            .filter(|it| it.part != Part::Background);
+        let arrived = messages
+            .clone()
+            .filter(|it| matches!(it.end, End::Arrived { .. }));
+        let mut delays: Vec<u64> = arrived
+            .map(|it| it.end_at.since(it.left_at).as_nanos())
+            .collect();
+        delays.sort_unstable();
+        let typical = delays.get(delays.len() / 2).copied().unwrap_or(0);
+        let whole = scene.to.since(scene.from).as_nanos() as f64;
+        if typical == 0 || typical as f64 / whole >= SLANT_MIN {
+            return Self::linear(scene);
+        }
+        let mut times = vec![scene.from, scene.to];
+        times.extend(messages.flat_map(|it| [it.left_at, it.end_at]));
+        times.extend(
+            scene
+                .operations
+                .iter()
+                .flat_map(|it| [it.from, it.to.unwrap_or(it.from)]),
+        );
+        times.extend(scene.faults.iter().flat_map(|it| [it.from, it.to]));
+        times.retain(|it| (scene.from..=scene.to).contains(it));
+        times.sort_unstable();
+        times.dedup();
+        let (mut points, mut shortened, mut length) = (vec![(scene.from, 0.0)], Vec::new(), 0.0);
+        for pair in times.windows(2) {
+            let wait = pair[1].since(pair[0]).as_nanos();
+            if wait > LONG_WAIT * typical {
+                shortened.push(points.len() - 1);
+                length += SHORTENED_WAIT * typical as f64;
+            } else {
+                length += wait as f64;
+            }
+            points.push((pair[1], length));
+        }
+        if shortened.len() > WAITS_MAX || length * 2.0 > whole {
+            return Self::linear(scene);
+        }
+        points.iter_mut().for_each(|it| it.1 /= length);
+        Self { points, shortened }
+    }
+
+    /// Where an instant is. Outside the window, the nearest piece goes on.
+    pub(super) fn share(&self, at: Instant) -> f64 {
+        let next = self
+            .points
+            .partition_point(|it| it.0 <= at)
+            .clamp(1, self.points.len() - 1);
+        let ((from, left), (to, right)) = (self.points[next - 1], self.points[next]);
+        let nanos = |at: Instant| at.as_nanos() as f64;
+        left + (nanos(at) - nanos(from)) / (nanos(to) - nanos(from)) * (right - left)
+    }
+
+    /// The begin and the end of each shortened wait.
+    pub(super) fn shortened(&self) -> impl Iterator<Item = (Instant, Instant)> + '_ {
+        self.shortened
+            .iter()
+            .map(|it| (self.points[*it].0, self.points[it + 1].0))
+    }
+}

@@ -1,0 +1,95 @@
+//! Pictures of [sections](ProtocolSection): each kind has a file here, and none knows a section by name.
+
+mod chart;
+pub mod graph;
+mod table;
+
+use super::canvas::{Anchor, Canvas, Point, width, wrap};
+use super::page::{Picture, heading};
+use super::picture::{MARGIN, TEXT_SIZE, WIDE};
+use crate::view::{ProtocolSection, SectionKind, Tone, View};
+
+/// The first section begins here.
+const TOP: f64 = 86.0;
+const LINE: f64 = 17.0;
+
+const NOTHING: &str = "This protocol has no view of its own.";
+
+/// A picture of the sections of the run that `view` shows.
+pub fn picture(view: &View, sections: &[ProtocolSection]) -> Picture {
+    let mut canvas = Canvas::default();
+    let words = format!("{}, seed {}, at {}", view.scenario, view.seed, view.now);
+    heading(&mut canvas, &view.title, &words);
+    let mut y = TOP;
+    let mut spoken = format!("{} at {}.", view.scenario, view.now);
+    for section in sections {
+        y = draw(&mut canvas, section, y) + 2.0 * LINE;
+        spoken += &description(section);
+    }
+    if sections.is_empty() {
+        let at = Point { x: MARGIN, y };
+        canvas.text("quiet", at, Anchor::Start, NOTHING);
+    }
+    let title = format!("{} ({}, seed {})", view.title, view.scenario, view.seed);
+    Picture::new(&title, spoken, y, canvas)
+}
+
+/// Draws a section whose title stands at `top`, and returns where it ends.
+pub(super) fn draw(canvas: &mut Canvas, section: &ProtocolSection, top: f64) -> f64 {
+    let at = |x, y| Point { x, y };
+    let left = MARGIN + width(&section.title, TEXT_SIZE) * 1.1 + 10.0;
+    canvas.text("strong", at(MARGIN, top), Anchor::Start, &section.title);
+    let mut y = top - LINE;
+    for line in wrap(&section.summary, TEXT_SIZE, WIDE - MARGIN - left) {
+        y += LINE;
+        canvas.text("quiet", at(left, y), Anchor::Start, &line);
+    }
+    canvas.end_line();
+    y = match &section.kind {
+        SectionKind::Table(table) => table::draw(canvas, table, y + 1.5 * LINE),
+        SectionKind::Graph(graph) => return graph::draw(canvas, graph, y + LINE),
+        SectionKind::Chart(chart) => chart::draw(canvas, chart, y),
+    };
+    let footnotes = section.footnotes(section.to_table().unwrap_or_default().cells());
+    if !footnotes.is_empty() {
+        for line in wrap(&footnotes.join(" · "), TEXT_SIZE, WIDE - 2.0 * MARGIN) {
+            canvas.text("quiet small", at(MARGIN, y), Anchor::Start, &line);
+            y += LINE;
+        }
+        canvas.end_line();
+    }
+    y
+}
+
+/// A section for those who can't see the picture.
+pub(super) fn description(section: &ProtocolSection) -> String {
+    let mut words = format!(" {}", section.title);
+    if !section.summary.is_empty() {
+        words += &format!(": {}", section.summary);
+    }
+    if let SectionKind::Chart(chart) = &section.kind {
+        words += &chart::description(chart);
+    }
+    if let Some(table) = section.to_table() {
+        for row in &table.rows {
+            let cells = table.columns.iter().zip(&row.cells);
+            let cells =
+                cells.filter(|(column, cell)| !column.title.is_empty() && !cell.text.is_empty());
+            let cells: Vec<String> = cells
+                .map(|(column, cell)| format!("{}: {}", column.title, cell.text))
+                .collect();
+            words += &format!(". {}", cells.join(", "));
+        }
+    }
+    words + "."
+}
+
+/// The class of a text.
+fn class(tone: Tone) -> &'static str {
+    match tone {
+        Tone::Plain | Tone::Good => "",
+        Tone::Quiet => "quiet",
+        Tone::Warning => "strong orange",
+        Tone::Bad => "strong red",
+    }
+}
