@@ -274,9 +274,9 @@ mod tests {
 
     #[test]
     fn verdicts_are_a_table_and_the_lattice_is_a_text() {
-        let text = "{{#verdicts figure-2a figure-2b}}\n{{#lattice}}\n\
+        let text = "{{#verdicts history-a history-b}}\n{{#lattice}}\n\
                     {{#guarantees ddia/5-3 seeds=1 way=a way=b}}\n{{#logs ddia/5-3}}\n";
-        let expected = "| figure-2a | figure-2b |\n```text\nstrong\n  implies weak\n```\n| a | b |\n\
+        let expected = "| history-a | history-b |\n```text\nstrong\n  implies weak\n```\n| a | b |\n\
                         | 23 bytes |\n";
         assert_eq!(expand(text, &Fixture), Ok(expected.into()));
     }

@@ -48,9 +48,9 @@ const HISTORIES: &[(&str, &str)] = histories![
     "backwards",
     "answer-first",
     "lists-disagree",
-    "figure-2a",
-    "figure-2b",
-    "figure-2c",
+    "ring-of-writes",
+    "late-arrival",
+    "back-and-forth",
 ];
 
 /// What the judges say of one history, in the order of the catalog.
@@ -305,7 +305,7 @@ mod tests {
 
     #[test]
     fn the_table_says_of_each_history_what_falls() {
-        let names = ["figure-2a", "figure-2b"].map(str::to_owned);
+        let names = ["ring-of-writes", "late-arrival"].map(str::to_owned);
         let table = Catalog.verdicts(&names).expect("histories of the book");
         for row in [
             "| `cc` | holds | holds |",

@@ -5,6 +5,7 @@
 //! $ cargo benches --bench judges
 //! ```
 
+use std::ffi::OsStr;
 use std::hint::black_box;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -248,12 +249,16 @@ fn with_a_stale_read(history: &History) -> History {
     stale
 }
 
-fn published() -> Vec<(String, History)> {
-    let folder = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../data/histories/porcupine");
+/// Reads the histories of the published data. A relative `data` starts at the repository's root.
+fn published(data: &OsStr) -> Vec<(String, History)> {
+    let root = PathBuf::from(env!("CARGO_MANIFEST_DIR")).join("../..");
+    let folder = root.join(data).join("linearizable");
     let mut files: Vec<PathBuf> = std::fs::read_dir(folder)
         .expect("the published histories")
         .map(|entry| entry.expect("an entry").path())
         .filter(|path| path.extension().is_some_and(|it| it == "jsonl"))
+        // Knossos's histories need another initial value and another meaning of null.
+        .filter(|path| !path.to_string_lossy().contains("knossos-"))
         .collect();
     files.sort();
     files
@@ -323,7 +328,11 @@ fn benches(c: &mut Criterion) {
         },
     );
 
-    let all = published();
+    let Some(data) = std::env::var_os("SEEDBED_DATA") else {
+        eprintln!("skipped the published histories: SEEDBED_DATA is not set");
+        return group.finish();
+    };
+    let all = published(&data);
     let model = |name: &str| match name.starts_with('c') {
         true => Model::AppendKv,
         false => Model::CasRegister,

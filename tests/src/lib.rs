@@ -24,7 +24,8 @@
 //! | `storage_planted` | each bug that was planted in a storage engine is caught by one of these tests |
 //! | `released`, `released_program` | scenarios, stores and programs made with a released version keep working |
 //! | `outside_crate` | the example protocol builds and runs in a crate outside the checkout, from a git address |
-//! | `demands` | what the book demands names tests that exist |
+//! | `demands` | each `REQUIREMENTS.md` names tests that exist |
+//! | `published` | our results match the cases that other projects have published; ignored by default |
 //! | `judged` | each judge has something to catch and something to pass |
 
 pub mod compare;

@@ -588,6 +588,7 @@ fn the_root_holds_what_the_page_lists_and_nothing_else() {
         "README.md",
         "LICENSE",
         "mdbook.toml",
+        ".gitattributes",
         ".gitignore",
         ".git",
         ".ci",

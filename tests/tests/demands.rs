@@ -1,39 +1,40 @@
-//! Every demand that a page makes names tests that exist.
+//! Every requirement in a `REQUIREMENTS.md` names tests that exist.
 
 use std::collections::BTreeSet;
 
-use seedbed_tests::sources::{quoted, read, table, test_names};
+use seedbed_tests::sources::{all, quoted, read, root, table, test_names};
 
-/// Pages with sections whose tables say what is demanded, and which tests force it.
-const PAGES: &[&str] = &[
-    "book/src/contributing/storage-engines.md",
-    "book/src/contributing/replication.md",
-];
-
-/// What such a table begins with.
+/// The header of a table of requirements.
 const HEAD: &str = "| demand | tests |\n";
 
 /// Where tests are.
-const FOLDERS: &[&str] = &[
-    "sim/src",
-    "sim/tests",
-    "protocols",
-    "scenarios",
-    "tests/src",
-    "tests/tests",
-    "tui/src",
-    "tui/tests",
-    "book/preprocessor",
-];
+const FOLDERS: &[&str] = &["sim", "protocols", "scenarios", "tests", "tui", "book"];
+
+/// Finds each `REQUIREMENTS.md` that is beside a Rust file.
+fn pages() -> BTreeSet<String> {
+    let sources = FOLDERS.iter().flat_map(|folder| all(folder));
+    sources
+        .filter_map(|source| {
+            let (folder, _) = source.path.rsplit_once('/')?;
+            Some(format!("{folder}/REQUIREMENTS.md"))
+        })
+        .filter(|path| root().join(path).is_file())
+        .collect()
+}
 
 #[test]
 fn every_demand_names_tests_that_exist() {
     let tests = test_names(FOLDERS);
-    for path in PAGES {
+    let pages = pages();
+    assert!(pages.len() >= 6, "requirements are missing: {pages:?}");
+    for path in &pages {
         let page = read(path);
-        let sections = page.split("\n## ").skip(1).filter(|it| it.contains(HEAD));
-        let sections: Vec<&str> = sections.filter_map(|it| it.lines().next()).collect();
-        assert!(sections.len() > 3, "{path}: {sections:?} demand little");
+        let sections: Vec<&str> = page.split("\n## ").skip(1).collect();
+        assert!(
+            !sections.is_empty() && sections.iter().all(|it| it.contains(HEAD)),
+            "{path}: each section needs a table that begins with {HEAD}"
+        );
+        let sections = sections.iter().filter_map(|it| it.lines().next());
         for section in sections {
             let rows = table(&page, section);
             assert!(!rows.is_empty(), "{path}: {section} has no rows");

@@ -1,4 +1,4 @@
-//! The judges are judged: the table on the page about testing names, for each judge of the catalog, tests in which it must
+//! The judges are judged: the table in the checkers' `COVERAGE.md` names, for each judge of the catalog, tests in which it must
 //! catch something and tests in which it must pass something.
 
 use std::collections::BTreeSet;
@@ -8,8 +8,8 @@ use seedbed_tests::sources::{quoted, read, table, test_names};
 
 #[test]
 fn every_judge_has_something_to_catch_and_something_to_pass() {
-    let page = read("book/src/contributing/testing.md");
-    let rows = table(&page, "Testing the checkers");
+    let page = read("scenarios/checkers/src/checkers/tests/COVERAGE.md");
+    let rows = table(&page, "Tests of each checker");
     let tests = test_names(&["scenarios", "tests/tests"]);
     let mut judged = BTreeSet::new();
     for row in &rows {

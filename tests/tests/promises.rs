@@ -152,6 +152,6 @@ fn the_page_on_replication_says_what_each_mode_promises() {
             },
         ]);
     }
-    let page = read("book/src/contributing/replication.md");
+    let page = read("tests/tests/promises.md");
     assert_eq!(table(&page, "Promises and budgets"), expected);
 }

@@ -77,7 +77,7 @@ fn the_page_on_replication_lists_each_planted_bug_with_its_catcher() {
     let source = read("protocols/src/replication/single_leader/planted.rs");
     let mut planted = variants(&source, "Planted");
     planted.retain(|it| it != "Nothing");
-    let page = read("book/src/contributing/replication.md");
+    let page = read("tests/tests/replication_planted.md");
     let rows = table(&page, "Planted bugs");
     let listed: Vec<&str> = rows.iter().map(|row| row[0].trim_matches('`')).collect();
     assert_eq!(listed, planted);

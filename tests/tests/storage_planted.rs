@@ -159,7 +159,7 @@ fn each_planted_bug_is_caught_by_the_test_that_is_named_for_it() {
 
 #[test]
 fn the_page_on_storage_engines_names_each_bug_with_its_catcher() {
-    let page = read("book/src/contributing/storage-engines.md");
+    let page = read("tests/tests/storage_planted.md");
     let told = table(&page, "Planted bugs");
     let mut expected = Vec::new();
     for (planted, catcher, _) in CASES {

@@ -1,10 +1,13 @@
 //! Reads a recorded editing session.
 
+use std::path::Path;
+
 use anyhow::{Context, ensure};
 use flate2::read::GzDecoder;
 use serde::Deserialize;
 
-const TRACE: &[u8] = include_bytes!("../automerge-paper.json.gz");
+/// The trace's path within the folder that `SEEDBED_DATA` names.
+const TRACE: &str = "traces/automerge-paper.json.gz";
 
 /// Every edit of a session, and the text that it ended with.
 #[derive(Deserialize)]
@@ -27,8 +30,14 @@ pub struct Edit(pub usize, pub usize, pub String);
 
 impl Trace {
     pub fn load() -> anyhow::Result<Self> {
-        let trace: Self = serde_json::from_reader(GzDecoder::new(TRACE))
-            .context("automerge-paper.json.gz is damaged")?;
+        let folder = std::env::var_os("SEEDBED_DATA").with_context(|| {
+            format!("SEEDBED_DATA must name the folder with {TRACE}; see the book's testing page")
+        })?;
+        let path = Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
+        let path = path.join(folder).join(TRACE);
+        let bytes = std::fs::read(&path).with_context(|| path.display().to_string())?;
+        let trace: Self = serde_json::from_reader(GzDecoder::new(bytes.as_slice()))
+            .with_context(|| format!("{} is damaged", path.display()))?;
         ensure!(trace.start.is_empty(), "the session starts with a text");
         // Peers count characters in different units, which are the same for ASCII.
         ensure!(trace.end.is_ascii(), "the session is not in ASCII");

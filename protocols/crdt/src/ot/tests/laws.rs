@@ -66,6 +66,30 @@ fn expected(operation: &TextOperation, text: &Rope) -> String {
     result
 }
 
+/// The text after two concurrent operations, by definition. A character stays unless one of them
+/// deletes it, and where both insert at the same position, the insertion of `left` comes first.
+fn merged(text: &str, left: &TextOperation, right: &TextOperation) -> String {
+    let mut kept: Vec<Option<char>> = text.chars().map(Some).collect();
+    let mut inserted = vec![String::new(); kept.len() + 1];
+    for operation in [left, right] {
+        let mut position = 0;
+        for component in operation.components() {
+            match component {
+                Component::Retain(count) => position += count,
+                Component::Insert(text) => inserted[position].push_str(text),
+                Component::Delete(count) => {
+                    kept[position..position + count].fill(None);
+                    position += count;
+                }
+            }
+        }
+    }
+    for (text, character) in inserted.iter_mut().zip(kept) {
+        text.extend(character);
+    }
+    inserted.concat()
+}
+
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(512) })]
 
@@ -153,6 +177,17 @@ proptest! {
             applied(&right_last, &applied(&left, &text))
         );
         prop_assert_eq!(&left.transform(&TextOperation::default(), Side::Right), &left);
+    }
+
+    #[test]
+    fn a_transformed_operation_keeps_the_effects_of_both(
+        text in text(12),
+        components in [components(), components()],
+    ) {
+        let rope = Rope::from(text.as_str());
+        let [left, right] = components.map(|components| fit(&components, rope.len_chars()));
+        let result = applied(&left.transform(&right, Side::Left), &applied(&right, &rope));
+        prop_assert_eq!(result, merged(&text, &left, &right));
     }
 
     /// Two steps of one user can be composed before or after they are transformed. With deletions

@@ -1,6 +1,5 @@
 //! What operations, the server and its clients promise, and what needs a server.
 //!
-//! - `published`: cases of another implementation for applying and transforming.
 //! - `laws`: composing and transforming agree with applying.
 //! - `order`: why a server decides on the order, and why both sides transform step by step.
 //! - `encoding`: round trips, and bytes that are no encoding.
@@ -14,5 +13,4 @@ mod encoding;
 mod laws;
 mod network;
 mod order;
-mod published;
 mod sessions;

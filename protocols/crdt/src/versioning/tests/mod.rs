@@ -6,7 +6,7 @@
 //!   known to fail.
 //! - `laws`: joining and merging are least upper bounds.
 //! - `cart`: the shopping cart of figure 5-13 of "Designing Data-Intensive Applications".
-//! - `published`: cases of the reference implementation of dotted version vector sets.
+//! - `siblings`: comparing sets, choosing one sibling, and reconciling siblings.
 //! - `encoding`: round trips, and bytes that are no encoding.
 //! - `clocks`: Lamport clocks and hybrid logical clocks.
 //! - `graph`: the graph of versions.
@@ -18,4 +18,4 @@ mod exactness;
 mod execution;
 mod graph;
 mod laws;
-mod published;
+mod siblings;

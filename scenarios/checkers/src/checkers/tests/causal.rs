@@ -1,4 +1,4 @@
-//! Causal consistency: the figures of the paper that defines it, and all orders of small histories by definition.
+//! Causal consistency: histories that distinguish its variants, and all orders of small histories by definition.
 
 use std::sync::OnceLock;
 
@@ -43,20 +43,20 @@ fn some(pattern: &str) -> Option<String> {
 }
 
 #[test]
-fn figure_2a_is_causal_memory_and_not_causal_convergence() {
-    let history = small("w0 x=1, r0 x=2, w1 x=2, r1 x=1");
+fn each_session_putting_its_own_write_first_is_causal_memory_and_not_causal_convergence() {
+    let history = small("w0 x=1, r0 x=2, w1 x=2, r1 x=3, w2 x=3, r2 x=1");
     assert_eq!(patterns(&history), [None, None, some("CyclicCF")]);
 }
 
 #[test]
-fn figure_2b_is_causal_convergence_and_not_causal_memory() {
-    let history = small("w0 z=1, w0 x=1, w0 y=1, w1 x=2, r1 z, r1 y=1, r1 x=2");
+fn a_write_that_is_ordered_before_an_earlier_read_is_causal_convergence_and_not_causal_memory() {
+    let history = small("w0 x=1, w1 y=1, w1 x=2, w1 z=1, r2 x=1, r2 y, r2 z=1, r2 x=1");
     assert_eq!(patterns(&history), [None, some("WriteHBInitRead"), None]);
 }
 
 #[test]
-fn figure_2c_is_causally_consistent_and_no_more() {
-    let history = small("w0 x=1, w1 x=2, r1 x=1, r1 x=2");
+fn a_reader_that_alternates_between_concurrent_writes_is_causally_consistent_and_no_more() {
+    let history = small("w0 x=1, w1 x=2, r2 x=1, r2 x=2, r2 x=1");
     let expected = [None, some("CyclicHB"), some("CyclicCF")];
     assert_eq!(patterns(&history), expected);
 }
@@ -138,9 +138,9 @@ fn past_the_budget_nothing_is_decided() {
 
 #[test]
 fn stories_tell_the_circle() {
-    let history = small("w0 x=1, r0 x=2, w1 x=2, r1 x=1");
+    let history = small("w0 x=1, r0 x=2, w1 x=2, r1 x=3, w2 x=3, r2 x=1");
     let Finding::Violated { first, .. } = finding(ccv::check, &history) else {
-        panic!("figure 2a is not convergent");
+        panic!("no single order of the writes fits");
     };
     insta::assert_snapshot!(first.story.join("\n"));
 }

@@ -82,10 +82,10 @@ proptest! {
 /// Histories that tell guarantees apart.
 fn examples() -> Vec<History> {
     let all = [
-        // Figures 2a to 2c of Bouajjani et al.
-        small("w0 x=1, r0 x=2, w1 x=2, r1 x=1"),
-        small("w0 z=1, w0 x=1, w0 y=1, w1 x=2, r1 z, r1 y=1, r1 x=2"),
-        small("w0 x=1, w1 x=2, r1 x=1, r1 x=2"),
+        // Only `cm`, only `ccv`, and neither of the two.
+        small("w0 x=1, r0 x=2, w1 x=2, r1 x=3, w2 x=3, r2 x=1"),
+        small("w0 x=1, w1 y=1, w1 x=2, w1 z=1, r2 x=1, r2 y, r2 z=1, r2 x=1"),
+        small("w0 x=1, w1 x=2, r2 x=1, r2 x=2, r2 x=1"),
         // Both read what the other has not written yet.
         small("r0 x=2, w0 y=1, r1 y=1, w1 x=2"),
         small("w0 x=1, r0 x"),

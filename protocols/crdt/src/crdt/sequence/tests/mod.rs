@@ -1,11 +1,11 @@
-//! Laws that hold for every history, published cases, and the examples of the papers.
+//! Laws that hold for every history, the definition of Fugue order, and the examples of the papers.
 
 mod bytes;
 mod collection;
 mod execution;
+mod fugue_tree;
 mod interleaving;
 mod laws;
-mod published;
 
 use super::{DecodeError, Document, InsertionOrder, Operation, SequenceError};
 use crate::versioning::{ActorId, Dot};

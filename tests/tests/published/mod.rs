@@ -1,0 +1,30 @@
+//! Compares our results with cases that other projects have published.
+//!
+//! The cases are not in this repository. `SEEDBED_DATA` names the folder that holds them, and
+//! `book/src/contributing/testing.md` gives their sources and formats. Every test here is ignored
+//! by default, and fails if it is run without its data.
+
+mod edit_graphs;
+mod histories;
+mod text_operations;
+mod version_vectors;
+
+use seedbed_tests::sources::root;
+use serde_json::Value;
+
+/// Reads a file of the published data. A relative `SEEDBED_DATA` starts at the repository's root.
+fn read(file: &str) -> String {
+    let folder = std::env::var_os("SEEDBED_DATA")
+        .expect("SEEDBED_DATA must name the folder of published data");
+    let path = root().join(folder).join(file);
+    std::fs::read_to_string(&path).unwrap_or_else(|error| panic!("{}: {error}", path.display()))
+}
+
+/// Reads a file with one JSON case per line, and checks that no case is missing.
+fn cases(file: &str, count: usize) -> Vec<Value> {
+    let parse = |line| serde_json::from_str(line).unwrap_or_else(|error| panic!("{file}: {error}"));
+    let text = read(file);
+    let cases: Vec<Value> = text.lines().map(parse).collect();
+    assert_eq!(cases.len(), count, "the number of cases in {file}");
+    cases
+}
