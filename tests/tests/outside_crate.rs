@@ -31,18 +31,15 @@ fn the_counter_runs_on_the_simulator_from_a_git_address() {
 }
 
 #[test]
-#[ignore = "builds the scenarios crate and its dependencies a second time"]
+#[ignore = "builds the program and its dependencies a second time"]
 fn the_counter_runs_under_a_scenario_file_from_a_git_address() {
     let chapter = read(CHAPTER);
     let (first_part, second_part) = chapter.split_once(SECOND_PART).expect("two parts");
     let project = Project::new();
     project.follow(first_part);
     project.follow(second_part);
-    project.assert_shown(second_part, "cargo run -q -- counter.toml", 1);
-    let path = project.path("counter/counter.toml");
-    let text = fs::read_to_string(&path).expect("the scenario");
-    fs::write(path, text.replace("sync = false", "sync = true")).expect("a writable file");
-    project.assert_shown(second_part, "cargo run -q -- counter.toml", 0);
+    let sweep = "cargo run -q -- sweep counter.toml --seeds 1..101";
+    project.assert_shown(second_part, sweep, 1);
 }
 
 /// A folder with the repository `seedbed`, the new crate `counter`, and a home for Cargo.
@@ -108,8 +105,17 @@ impl Project {
         let output = self.run("counter", line);
         let errors = String::from_utf8_lossy(&output.stderr);
         assert_eq!(output.status.code(), Some(status), "{line}: {errors}");
-        let shown = format!("$ {line}\n{}```", String::from_utf8_lossy(&output.stdout));
-        assert!(part.contains(&shown), "the chapter should show:\n{shown}");
+        let printed = String::from_utf8_lossy(&output.stdout);
+        let (shown, _) = part
+            .split_once(&format!("$ {line}\n"))
+            .and_then(|(_, rest)| rest.split_once("```"))
+            .expect("the chapter shows the command");
+        let is_shown = if shown.contains("…\n") {
+            shown.split("…\n").all(|excerpt| printed.contains(excerpt))
+        } else {
+            shown == printed
+        };
+        assert!(is_shown, "the chapter should show:\n{printed}");
     }
 
     fn succeed(&self, folder: &str, line: &str) {

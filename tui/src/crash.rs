@@ -11,10 +11,12 @@ use crossterm::event::DisableMouseCapture;
 use crossterm::execute;
 use crossterm::terminal::{LeaveAlternateScreen, disable_raw_mode};
 use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::report::run_command;
 use seedbed_scenarios::visible;
 use seedbed_sim::Instant;
 
 use crate::actions::Key;
+use crate::cli::protocols;
 use crate::model::Lab;
 use crate::text;
 
@@ -107,7 +109,14 @@ impl Replay {
                     .tempfile()?;
                 file.write_all(variant.text().as_bytes())?;
                 let path = file.keep()?.1.display().to_string();
-                Ok(text::explore_command(&path, &[], *seed, Some(*at)))
+                let program = variant.protocols().program();
+                Ok(text::explore_command_for(
+                    program,
+                    &path,
+                    &[],
+                    *seed,
+                    Some(*at),
+                ))
             }
         }
     }
@@ -191,10 +200,7 @@ fn replay(watched: &Watched) -> String {
     let command = match (of_lab, &watched.run) {
         (Some(command), _) => command,
         (None, Some((scenario, seed))) => {
-            format!(
-                "seedbed run {} --seed {seed}",
-                seedbed_scenarios::report::shell_word(scenario)
-            )
+            run_command(protocols().program(), "run", scenario, *seed)
         }
         (None, None) => return String::new(),
     };

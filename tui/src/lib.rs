@@ -13,6 +13,7 @@
 //!   them as the terminal does.
 //! - [`actions`] is the one registry of what a user can do; keys, help, hints and the palette all come from it.
 //! - [`host`] holds the run and does what takes time.
+//! - [`cli::main_with`] is the whole program with a protocol of your own added.
 //! - [`cli::explore`] connects the interface to a terminal, and [`web`] to a page of the book.
 
 pub mod actions;

@@ -3,7 +3,7 @@
 use std::fmt::Write;
 
 use ratatui::text::{Line, Span as Piece};
-use seedbed_scenarios::report::{replay_command, shell_word};
+use seedbed_scenarios::report::{PROGRAM, run_command, shell_word};
 use seedbed_scenarios::visible;
 use seedbed_sim::Instant;
 
@@ -118,7 +118,18 @@ pub fn explore_command(
     seed: u64,
     at: Option<Instant>,
 ) -> String {
-    let mut command = replay_command(source, seed);
+    explore_command_for(PROGRAM, source, settings, seed, at)
+}
+
+/// Like [`explore_command`], for the program that the shell command `program` starts.
+pub(crate) fn explore_command_for(
+    program: &str,
+    source: &str,
+    settings: &[String],
+    seed: u64,
+    at: Option<Instant>,
+) -> String {
+    let mut command = run_command(program, "explore", source, seed);
     for setting in settings {
         let _ = write!(command, " --set {}", shell_word(setting));
     }

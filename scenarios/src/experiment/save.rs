@@ -7,7 +7,7 @@ use crate::bounds::{Bound, Subject};
 use crate::file::model::ExpectedVerdict;
 use crate::file::write::bound::limit;
 use crate::file::write::text::comment;
-use crate::report::{Report, shell_word};
+use crate::report::{Report, run_command};
 use crate::session::Session;
 use crate::visible;
 
@@ -66,7 +66,7 @@ impl Variant {
                 "Seed {seed}, digest {digest}. The expectations are those that this seed meets."
             ),
         );
-        let command = format!("seedbed run {} --seed {seed}", shell_word(path));
+        let command = run_command(self.protocols.program(), "run", path, seed);
         format!("{header}{HEADER_END}{}\n\n{body}", visible::line(&command))
     }
 

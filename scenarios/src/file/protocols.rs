@@ -7,12 +7,13 @@ type Entry = (&'static str, fn() -> Protocol);
 
 /// The protocols that a program knows: the built-in ones, and at most one [`ExternalProtocol`].
 ///
-/// Editing, comparing and shrinking a scenario all read its text again. They take this value, so
-/// no protocol has to be registered globally.
+/// Editing, comparing and shrinking a scenario all read its text again. They take this value, or
+/// get it from the scenario with [`Protocols::of`], so no protocol has to be registered globally.
 #[derive(Clone, Copy, Debug)]
 pub struct Protocols {
     external: Option<Entry>,
     has_built_in: bool,
+    program: &'static str,
 }
 
 impl Protocols {
@@ -20,6 +21,7 @@ impl Protocols {
     pub const BUILT_IN: Self = Self {
         external: None,
         has_built_in: true,
+        program: crate::report::PROGRAM,
     };
 
     /// The built-in protocols and `P`. If `P` has the name of a built-in protocol, it replaces it.
@@ -27,6 +29,7 @@ impl Protocols {
         Self {
             external: Some((P::NAME, External::standard::<P>)),
             has_built_in: true,
+            program: "cargo run -q --",
         }
     }
 
@@ -36,6 +39,11 @@ impl Protocols {
             has_built_in: false,
             ..Self::with::<P>()
         }
+    }
+
+    /// The shell command that starts the program with these protocols.
+    pub fn program(self) -> &'static str {
+        self.program
     }
 
     /// Each protocol's name and default settings.

@@ -4,7 +4,7 @@ use serde::Serialize;
 
 use super::expectations::Outcome;
 use super::page::Page;
-use super::{NarratedReport, Report, replay_command, shell_word, short, text};
+use super::{NarratedReport, PROGRAM, Report, run_command, shell_word, short, text};
 use crate::bounds;
 
 /// The report of a run with changed settings. Its JSON is that of [`Report`] with four more fields.
@@ -50,10 +50,7 @@ impl ChangedRun {
             cured: guarantees(false, true),
             broken: guarantees(true, false),
             still_violated: guarantees(false, false),
-            replay: settings.iter().fold(
-                replay_command(&report.scenario, report.seed),
-                |command, setting| format!("{command} --set {}", shell_word(setting)),
-            ),
+            replay: replay_command(PROGRAM, &report, settings),
             report,
             narrated: None,
         }
@@ -63,6 +60,7 @@ impl ChangedRun {
     pub fn narrated(original: &Report, report: NarratedReport, settings: &[String]) -> Self {
         let run = Self::new(original, report.report.clone(), settings);
         Self {
+            replay: replay_command(report.program, &report, settings),
             narrated: Some(report),
             ..run
         }
@@ -139,4 +137,12 @@ impl ChangedRun {
             "With this change, a guarantee is violated unexpectedly or can't be judged (exit status 1)."
         }
     }
+}
+
+/// The command that opens the changed run in the lab.
+fn replay_command(program: &str, report: &Report, settings: &[String]) -> String {
+    settings.iter().fold(
+        run_command(program, "explore", &report.scenario, report.seed),
+        |command, setting| format!("{command} --set {}", shell_word(setting)),
+    )
 }

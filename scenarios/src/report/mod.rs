@@ -44,7 +44,7 @@ pub(crate) use generated::GeneratedValues;
 pub use latency::Latency;
 pub use leaders::{CommitReport, FailoverReport, ParkedReport, VacancyReport, WaitReport};
 pub use narrated::NarratedReport;
-pub use shell::{replay_command, shell_word};
+pub use shell::{PROGRAM, replay_command, run_command, shell_word};
 pub use storage::{Number, StorageReport};
 pub use story::StoryLine;
 

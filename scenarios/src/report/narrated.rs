@@ -30,6 +30,8 @@ pub struct NarratedReport {
     pub(crate) generated_values: GeneratedValues,
     /// The sections that the text shows. [`Report::sections`] has them as charts.
     pub protocol_sections: Vec<ProtocolSection>,
+    /// The shell command with which the replay command begins; `seedbed` unless the caller sets it.
+    pub program: &'static str,
 }
 
 /// The keys that the JSON has in addition to those of [`Report`].
@@ -129,6 +131,7 @@ impl From<Report> for NarratedReport {
             write_availability: None,
             cause: Vec::new(),
             generated_values: GeneratedValues::default(),
+            program: super::PROGRAM,
         }
     }
 }

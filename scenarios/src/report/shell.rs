@@ -1,8 +1,19 @@
 //! Commands that can be pasted into the shell of the platform that printed them.
 
+/// The shell command that starts the `seedbed` program.
+pub const PROGRAM: &str = "seedbed";
+
 /// The command that shows a seed of a scenario, ready to paste into a shell.
 pub fn replay_command(scenario: &str, seed: u64) -> String {
-    format!("seedbed explore {} --seed {seed}", shell_word(scenario))
+    run_command(PROGRAM, "explore", scenario, seed)
+}
+
+/// The command that gives one run to a subcommand of `program`, such as `run` or `explore`.
+pub fn run_command(program: &str, subcommand: &str, scenario: &str, seed: u64) -> String {
+    format!(
+        "{program} {subcommand} {} --seed {seed}",
+        shell_word(scenario)
+    )
 }
 
 /// The text as one word of a command, quoted if necessary: for PowerShell on Windows, and for a POSIX shell elsewhere.

@@ -5,8 +5,8 @@ use super::story::{Excerpt, Limits};
 use super::summary::NOTABLE_OUTAGE;
 use super::text::{self, plural};
 use super::{
-    ChangedRun, NarratedReport, Report, VerdictReport, clients, expectations, leaders,
-    replay_command, sections,
+    ChangedRun, NarratedReport, Report, VerdictReport, clients, expectations, leaders, run_command,
+    sections,
 };
 use crate::bounds::{self, Measured};
 use crate::checkers;
@@ -61,7 +61,7 @@ pub(super) fn render(report: &NarratedReport, columns: usize, change: Option<&Ch
     text::identity(out, report);
     // A command that is broken across lines can't be pasted.
     let replay = change.map_or_else(
-        || replay_command(&report.scenario, report.seed),
+        || run_command(report.program, "explore", &report.scenario, report.seed),
         |change| change.replay.clone(),
     );
     out.line(&format!("{}{replay}", text::label("replay")));

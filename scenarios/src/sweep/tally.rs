@@ -388,6 +388,11 @@ impl Summary {
 
     /// For people: at most 100 columns, no colours, ends with a line end.
     pub fn to_text(&self) -> String {
-        text::render(self)
+        self.to_text_for(crate::report::PROGRAM)
+    }
+
+    /// Like [`to_text`](Self::to_text), with replay commands that begin with `program`.
+    pub fn to_text_for(&self, program: &str) -> String {
+        text::render(self, program)
     }
 }

@@ -2,20 +2,21 @@
 
 use seedbed_sim::Span;
 
-use super::{Rate, Shortest, SpreadRow, Summary, Until, replay_command};
+use super::{Rate, Shortest, SpreadRow, Summary, Until};
 use crate::measures::grouped;
+use crate::report::run_command;
 use crate::report::text::{
     CLIENT_OUTAGES, COLUMNS, FAILOVER_OUTAGES, line, measure_title, pad, paragraph, plural,
     section, shorten, width,
 };
 
-pub(super) fn render(summary: &Summary) -> String {
+pub(super) fn render(summary: &Summary, program: &str) -> String {
     let mut out = String::new();
     head(&mut out, summary);
     verdicts(&mut out, summary);
     expectations(&mut out, summary);
     spreads(&mut out, summary);
-    replays(&mut out, summary);
+    replays(&mut out, summary, program);
     out
 }
 
@@ -288,7 +289,7 @@ fn millis(nanos: u64) -> String {
 }
 
 /// What to paste to see each thing that was found, in its shortest run.
-fn replays(out: &mut String, summary: &Summary) {
+fn replays(out: &mut String, summary: &Summary, program: &str) {
     let mut lines: Vec<(String, Shortest)> = Vec::new();
     let failing = summary.shortest_failing.into_iter();
     lines.extend(failing.map(|run| ("a run that fails".to_owned(), run)));
@@ -314,7 +315,7 @@ fn replays(out: &mut String, summary: &Summary) {
             out,
             &format!(
                 "{}  # {what}, {events} events",
-                replay_command(&summary.scenario, run.seed)
+                run_command(program, "explore", &summary.scenario, run.seed)
             ),
         );
     }

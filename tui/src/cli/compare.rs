@@ -69,7 +69,8 @@ pub(super) fn compare(scenario: &str, options: &Options) -> anyhow::Result<Exit>
     let source = Source::find(scenario)?;
     let name = source.name();
     let text = source.read()?.0;
-    let designs = compare::designs(&name, &text, &options.settings).map_err(told)?;
+    let designs = compare::designs_among(source.protocols(), &name, &text, &options.settings)
+        .map_err(told)?;
     let comparison = run(&name, &designs, seeds, options.jobs)?;
     if let Some(file) = svg {
         let picture = comparison.to_svg(Theme::Auto);
@@ -112,7 +113,8 @@ fn run(
 /// A scenario's file with settings changed, each to one value.
 pub(super) fn changed(source: &Source, settings: &[Setting]) -> anyhow::Result<String> {
     let (text, _) = source.read()?;
-    let design = compare::changed(&source.name(), &text, settings).map_err(told)?;
+    let design = compare::changed_among(source.protocols(), &source.name(), &text, settings)
+        .map_err(told)?;
     Ok(design.text)
 }
 

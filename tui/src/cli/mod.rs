@@ -20,11 +20,13 @@ mod workers;
 
 use std::io::{self, IsTerminal, Write};
 use std::process::ExitCode;
+use std::sync::OnceLock;
 
 use anyhow::bail;
 use clap::{CommandFactory, Parser};
 use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::file::{self, Diagnostic, ScenarioErrors};
+use seedbed_scenarios::families::ExternalProtocol;
+use seedbed_scenarios::file::{self, Diagnostic, Protocols, ScenarioErrors};
 use seedbed_scenarios::session::{self, Keep, determinism};
 use seedbed_scenarios::sweep::{Repeat, Until};
 use seedbed_scenarios::visible;
@@ -42,9 +44,29 @@ use output::{OutputFile, is_closed_pipe, print, print_as, print_exactly, print_f
 use run_settings::Configured;
 use source::Source;
 
+/// The protocols that [`main_with`] was called with. The libraries receive them as an argument.
+static PROTOCOLS: OnceLock<Protocols> = OnceLock::new();
+
 /// The whole program.
 pub fn main() -> ExitCode {
     crash::guard(parse_and_perform)
+}
+
+/// The whole program, for scenario files that name `P` or a built-in protocol. Return its result
+/// from your own `main`.
+///
+/// # Panics
+/// If it is called twice in one process.
+pub fn main_with<P: ExternalProtocol>() -> ExitCode {
+    PROTOCOLS
+        .set(Protocols::with::<P>())
+        .expect("`main_with` is called only once");
+    main()
+}
+
+/// The protocols that this program knows.
+pub(crate) fn protocols() -> Protocols {
+    PROTOCOLS.get().copied().unwrap_or(Protocols::BUILT_IN)
 }
 
 fn parse_and_perform() -> ExitCode {

@@ -10,7 +10,7 @@ use super::arguments::{Format, ReportLayout};
 use super::exit::Exit;
 use super::output::{self, print_as};
 use super::source::Source;
-use crate::text::explore_command;
+use crate::text::explore_command_for;
 
 /// A scenario with the settings of the command line applied.
 pub(super) struct Configured {
@@ -30,7 +30,10 @@ impl Configured {
         let ((text, scenario), original) = if settings.is_empty() {
             ((text, original), None)
         } else {
-            (edit::apply(&name, &text, &settings)?, Some(original))
+            (
+                edit::apply_among(source.protocols(), &name, &text, &settings)?,
+                Some(original),
+            )
         };
         Ok(Self {
             warnings: file::warnings(&text, &scenario),
@@ -57,7 +60,8 @@ impl Configured {
                 Keep::Everything,
             )
         };
-        let lab = explore_command(&self.name, &self.settings, seed, None);
+        report.program = super::protocols().program();
+        let lab = explore_command_for(report.program, &self.name, &self.settings, seed, None);
         report.cause = why::causes(&report, &self.scenario, &open, &lab);
         let warnings = &mut report.report.warnings;
         warnings.splice(..0, self.warnings.iter().cloned());

@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context, bail};
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::encoding;
-use seedbed_scenarios::file::{self, FILE_BYTES_MAX, Scenario};
+use seedbed_scenarios::file::{self, FILE_BYTES_MAX, Protocols, Scenario};
 
 /// Where a scenario comes from.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -35,7 +35,7 @@ impl Source {
         }
         let hint = match suggestion(argument) {
             Some(name) => format!("Did you mean {name}?"),
-            None => "`seedbed list` shows the catalog.".to_owned(),
+            None => format!("`{} list` shows the catalog.", super::protocols().program()),
         };
         if looks_like_a_file {
             bail!(
@@ -55,6 +55,14 @@ impl Source {
         match self {
             Self::Catalog(entry) => entry.name.to_owned(),
             Self::File(path) => path.display().to_string(),
+        }
+    }
+
+    /// The protocols that its text may name. An external protocol never replaces one in the catalog.
+    pub(super) fn protocols(&self) -> Protocols {
+        match self {
+            Self::Catalog(_) => Protocols::BUILT_IN,
+            Self::File(_) => super::protocols(),
         }
     }
 
@@ -98,7 +106,7 @@ impl Source {
         let text = self.text()?;
         let scenario = match self {
             Self::Catalog(entry) => entry.load(),
-            Self::File(_) => file::parse(&self.name(), &text)?,
+            Self::File(_) => file::parse_among(self.protocols(), &self.name(), &text)?,
         };
         Ok((text, scenario))
     }

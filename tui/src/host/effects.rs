@@ -244,9 +244,9 @@ fn list_settings(lab: &Lab) -> Slices {
         }
     }
     once(move |_| {
-        let edited = file::edit::apply(variant.name(), variant.text(), &forked);
-        let text = edited.as_ref().map_or(variant.text(), |(text, _)| text);
-        Ok(Message::Reply(Reply::Settings(file::edit::options(text))))
+        let edited = variant.with_settings(&forked).unwrap_or(variant);
+        let options = file::edit::options_among(edited.protocols(), edited.text());
+        Ok(Message::Reply(Reply::Settings(options)))
     })
 }
 

@@ -325,6 +325,13 @@ impl Lab {
             None => return None,
         };
         let at = (self.view.step > 0).then_some(self.view.now);
-        Some(text::explore_command(source, &settings, self.view.seed, at))
+        let program = self.branches.all[branch].variant.protocols().program();
+        Some(text::explore_command_for(
+            program,
+            source,
+            &settings,
+            self.view.seed,
+            at,
+        ))
     }
 }

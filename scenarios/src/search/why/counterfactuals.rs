@@ -6,7 +6,7 @@ use super::narrative::{Narrative, plain, time};
 use super::{Progress, investigate};
 use crate::checkers::story::quote_or_nothing;
 use crate::experiment::Variant;
-use crate::file::edit;
+
 use crate::file::model::{ChangeAction, Scenario};
 use crate::history::{History, Operation};
 use crate::nemesis;
@@ -230,7 +230,7 @@ fn suggested(variant: &Variant) -> Vec<Candidate> {
         .suggestions
         .iter()
         .filter_map(|suggestion| {
-            let (_, changed) = edit::apply("rerun", variant.text(), &suggestion.set).ok()?;
+            let changed = variant.with_settings(&suggestion.set).ok()?;
             let condition = match suggestion.set.as_slice() {
                 [only] if !only.ends_with('=') && !only.contains(['{', ' ']) => format!(
                     "With {} (\"{}\")",
@@ -241,7 +241,7 @@ fn suggested(variant: &Variant) -> Vec<Candidate> {
             };
             Some(Candidate {
                 condition,
-                scenario: changed,
+                scenario: changed.scenario().clone(),
                 suspicion: None,
             })
         })

@@ -59,6 +59,7 @@ pub fn minimise(
         .retain(|it| it.terms.label(it.check) == guarantee);
     let open = |scenario, seed, keep| session::open("shrunk", scenario, seed, keep);
     let lab = Lab::new(&open, &OneByOne).watched_by(&budget);
+    let program = variant.protocols().program();
     let lines = match shrink(
         "this run",
         &scenario,
@@ -66,12 +67,11 @@ pub fn minimise(
         Some(checker_name(&guarantee)),
         &lab,
     ) {
-        Ok(shrunk) => describe(&shrunk),
+        Ok(shrunk) => describe(&shrunk, program),
         Err(ShrinkError::Ended) if lab.runs() < budget.runs_max => Vec::new(),
-        Err(ShrinkError::Ended) => vec![
-            "No smaller run was found within the budget. `seedbed shrink` searches for longer."
-                .to_owned(),
-        ],
+        Err(ShrinkError::Ended) => vec![format!(
+            "No smaller run was found within the budget. `{program} shrink` searches for longer."
+        )],
         Err(error) => vec![format!("The run could not be shrunk: {error}.")],
     };
     explanation.minimal = lines.into_iter().map(plain).collect();
@@ -93,7 +93,7 @@ fn guarantee(finished: &dyn Session, incident: &IncidentView) -> Option<String> 
     })
 }
 
-fn describe(shrunk: &Shrunk) -> Vec<String> {
+fn describe(shrunk: &Shrunk, program: &str) -> Vec<String> {
     let extent = if shrunk.is_least {
         ""
     } else {
@@ -121,7 +121,9 @@ fn describe(shrunk: &Shrunk) -> Vec<String> {
             .map(|reason| reason.text.clone()),
     );
     if shrunk.reasons.len() > REASONS_MAX {
-        lines.push("`seedbed shrink` lists everything else that the violation needs.".to_owned());
+        lines.push(format!(
+            "`{program} shrink` lists everything else that the violation needs."
+        ));
     }
     lines
 }

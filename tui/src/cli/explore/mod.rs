@@ -152,14 +152,19 @@ pub(super) fn model_after_keys(
 fn read(argument: &str, seed: u64) -> anyhow::Result<Variant> {
     let source = Source::find(argument)?;
     crash::watch(&source.name(), seed);
-    Ok(Variant::parse(&source.name(), &source.text()?)?)
+    Ok(Variant::parse_among(
+        source.protocols(),
+        &source.name(),
+        &source.text()?,
+    )?)
 }
 
 /// A host for the terminal, with the user's preferences.
 fn start(theme: Option<Theme>, parent: Parent) -> anyhow::Result<(Host, PreferencesFile)> {
     ensure!(
         io::stdin().is_terminal() && io::stdout().is_terminal(),
-        "this needs a terminal; `seedbed list`, `seedbed run SCENARIO` and `seedbed explore SCENARIO --plain` work without one"
+        "this needs a terminal; `{0} list`, `{0} run SCENARIO` and `{0} explore SCENARIO --plain` work without one",
+        super::protocols().program()
     );
     let file = PreferencesFile::read(preferences_file::default_path())?;
     let theme = theme

@@ -13,6 +13,7 @@ use seedbed_sim::{Instant, Seed};
 
 use super::Desktop;
 use crate::cli::output::print;
+use crate::cli::protocols;
 use crate::host::Platform;
 use crate::text;
 
@@ -59,7 +60,8 @@ pub(super) fn print_story(variant: &Variant, settings: &[String], seed: u64) -> 
         say(&advice.replace('\n', " "))?;
     }
     for suggestion in suggestions {
-        let command = text::explore_command(name, &suggestion.set, seed, None);
+        let command =
+            text::explore_command_for(protocols().program(), name, &suggestion.set, seed, None);
         say(&format!("{}: {command} --plain", suggestion.title))?;
     }
     Ok(())
@@ -79,7 +81,8 @@ fn print_timeline(run: &dyn Session, incidents: &[Arc<IncidentView>]) -> anyhow:
     print("\nWhat happens.\n")?;
     if operations > OPERATIONS_MAX {
         say(&format!(
-            "There are {operations} operations; `seedbed run --history` lists them."
+            "There are {operations} operations; `{} run --history` lists them.",
+            protocols().program()
         ))?;
     }
     let mut events = events(&view);

@@ -185,7 +185,7 @@ pub(super) fn merge(
 fn finish(tally: &Tally, format: Format) -> anyhow::Result<Exit> {
     let summary = tally.summary();
     let answer = match format {
-        Format::Text => summary.to_text(),
+        Format::Text => summary.to_text_for(super::protocols().program()),
         Format::Json => summary.to_json() + "\n",
     };
     print_as(format, &answer)?;
