@@ -356,7 +356,7 @@ where
         let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
         let text = text.or_else(|| panic.downcast_ref::<String>().cloned());
         format!(
-            "a program has a bug; it panicked: {}",
+            "a program has a bug and panicked: {}",
             text.unwrap_or_default()
         )
     })

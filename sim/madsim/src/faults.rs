@@ -68,7 +68,7 @@ impl<P: Process> Shared<P> {
         } = {
             let mut state = self.state();
             let index = state.faults.iter().position(|active| active.id == id);
-            let index = index.ok_or_else(|| format!("{id} does not hold"))?;
+            let index = index.ok_or_else(|| format!("{id} is not active"))?;
             state.faults.remove(index)
         };
         self.state().happened("lift", NodeId(0), now);
@@ -266,10 +266,10 @@ fn check(fault: &Fault, node_count: usize) -> Result<(), String> {
         | Fault::ClockDrift { .. }
         | Fault::Disk(_) => Ok(()),
         Fault::PartitionShape { .. } => {
-            Err("a shape must be resolved before it can part nodes".to_owned())
+            Err("a shape must be resolved before it can partition nodes".to_owned())
         }
         // The wire has the world's own links.
         links if links.touches_links() => Ok(()),
-        other => Err(format!("madsim has nothing for \"{}\"", other.name())),
+        other => Err(format!("madsim does not support \"{}\"", other.name())),
     }
 }

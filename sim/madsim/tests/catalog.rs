@@ -15,7 +15,7 @@ use seedbed_sim::{Instant, Kind, MessageFate, MessageName, NodeId, ScheduledMess
 const BY_CHANCE: &[&str] = &["chain/slow-clock"];
 
 /// What this host says of a fault that it has nothing for. Without it a scenario is another one.
-const REFUSED: &str = "madsim has nothing for";
+const REFUSED: &str = "madsim does not support";
 
 fn in_the_world(name: &str, seed: Seed) -> Report {
     let scenario = catalog::load(name).expect("it is in the catalog");

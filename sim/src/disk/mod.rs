@@ -113,10 +113,10 @@ pub enum DiskError {
     #[error("no file {0:?}")]
     NotFound(String),
     /// A file of this name is there already.
-    #[error("the file {0:?} exists already")]
+    #[error("the file {0:?} already exists")]
     AlreadyExists(String),
     /// The name is empty, too long (255 bytes), reserved, or holds a path separator or NUL.
-    #[error("{0:?} can't be a file name")]
+    #[error("{0:?} is not a valid file name")]
     BadName(String),
     /// Reading failed.
     #[error("reading {file:?} failed: {reason}")]
@@ -149,7 +149,7 @@ pub enum DiskError {
     #[error("no space left for {0:?}")]
     Full(String),
     /// The node was killed in this operation. Return at once; nothing after it happens.
-    #[error("the node was killed in a disk operation")]
+    #[error("the node was killed during a disk operation")]
     Killed,
 }
 

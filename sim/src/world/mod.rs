@@ -120,7 +120,7 @@ pub enum FaultError {
     #[error("there is no node {0}; the world has {1}")]
     NoSuchNode(NodeId, usize),
     /// No such fault holds: it was lifted, or never injected.
-    #[error("{0} does not hold")]
+    #[error("{0} is not active")]
     NotActive(FaultId),
     /// Disk operations are counted from 1.
     #[error("disk operations are counted from 1")]
@@ -129,7 +129,7 @@ pub enum FaultError {
     #[error("a drift of {0} ppm would stop the clock or turn it back; it must be above -1,000,000")]
     DriftTooSlow(i64),
     /// A chance is at most a million in a million.
-    #[error("a chance of {0} per million is more than certain")]
+    #[error("a probability of {0} per million is above 100 %")]
     ChanceTooHigh(u32),
     /// A link that carries nothing is cut, and a cut says what becomes of messages.
     #[error("a rate of 0 bytes a second carries nothing; cut the link instead")]
@@ -138,16 +138,16 @@ pub enum FaultError {
     #[error("messages and notes are counted from 1")]
     NumberZero,
     /// A handler that takes no time is not slow.
-    #[error("a node can't take 0 times its service time")]
+    #[error("a node's service time can't be multiplied by 0")]
     FactorZero,
     /// A clock can't jump infinitely often.
-    #[error("a clock that jumps to and fro must stay for more than nothing")]
+    #[error("the interval between a clock's jumps must be above zero")]
     StrobeZero,
     /// The shape of a partition needs more nodes.
-    #[error("such a partition takes at least {0} nodes, and here are {1}")]
+    #[error("this partition needs at least {0} nodes, but there are {1}")]
     TooFewNodes(usize, usize),
     /// Nobody is to be set apart, or everybody.
-    #[error("{0} of the {1} nodes are to be set apart from the others")]
+    #[error("a partition must separate some nodes from the rest, but this one chooses {0} of {1}")]
     ChosenNone(usize, usize),
 }
 

@@ -338,7 +338,7 @@ fn a_mixture_of_nothing() {
         "\"mixture\", of = [{ weight = 0, distribution = \"fixed\", value = \"1ms\" }]",
     );
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:24:42: error: `of` is not a valid distribution: the mixture has no part to choose, expected at least one with a weight above 0
+    small.toml:24:42: error: `of` is not a valid distribution: the mixture is empty, expected at least one part with a weight above 0
        |
     24 | delay = { distribution = "mixture", of = [{ weight = 0, distribution = "fixed", value = "1ms" }] }
        |                                          ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^

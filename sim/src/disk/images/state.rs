@@ -98,7 +98,7 @@ pub(super) fn describe(files: &[OpenFile], names: &[NameRedo], state: &CrashStat
         parts.push(format!("{} {what}", redo.change));
     }
     if parts.is_empty() {
-        return "nothing was at stake".to_owned();
+        return "nothing was unsynced".to_owned();
     }
     parts.join("; ")
 }
@@ -111,7 +111,7 @@ fn of_change(change: &RedoChange, kept: &ChangeState) -> String {
     let length = if kept.length { "" } else { ", length lost" };
     match &kept.kept[..] {
         [all] if *all == (0..bytes) => "survives".to_owned(),
-        [] if kept.length && bytes > 0 => "length alone survives".to_owned(),
+        [] if kept.length && bytes > 0 => "only the length survives".to_owned(),
         [] if kept.length => "survives".to_owned(),
         [] => "is lost".to_owned(),
         ranges => format!("keeps {ranges:?} of {bytes} bytes{length}"),

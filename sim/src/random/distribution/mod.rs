@@ -40,7 +40,7 @@ pub enum DistributionError {
         got: Span,
     },
     /// A span is zero where the distribution needs a scale.
-    #[error("{parameter} is 0, expected more (what never varies is a fixed span)")]
+    #[error("{parameter} is 0, expected more (use a fixed duration for a constant)")]
     Zero {
         /// Which parameter.
         parameter: &'static str,
@@ -64,13 +64,13 @@ pub enum DistributionError {
         high: Span,
     },
     /// No part of a mixture can be chosen.
-    #[error("the mixture has no part to choose, expected at least one with a weight above 0")]
+    #[error("the mixture is empty, expected at least one part with a weight above 0")]
     EmptyMixture,
     /// A part of a mixture is a mixture.
-    #[error("a part of the mixture is a mixture itself, expected its parts in its place")]
+    #[error("mixtures cannot be nested, expected the inner parts in the outer mixture")]
     NestedMixture,
     /// The points make no table.
-    #[error("these points make no table: {0}")]
+    #[error("these points are not a valid table: {0}")]
     NoTable(&'static str),
 }
 

@@ -17,13 +17,13 @@ impl Table {
         let refuse = |why| Err(DistributionError::NoTable(why));
         match (points.first(), points.last()) {
             (Some((0, _)), Some((WHOLE, longest))) => super::at_most_max("the longest", *longest)?,
-            _ => return refuse("it must begin at 0 and end at 1,000,000 of a million"),
+            _ => return refuse("its shares must begin at 0 and end at 1,000,000 per million"),
         }
         if points.windows(2).any(|pair| pair[0].0 >= pair[1].0) {
-            return refuse("its shares must rise from point to point");
+            return refuse("its shares must increase from point to point");
         }
         if points.windows(2).any(|pair| pair[0].1 > pair[1].1) {
-            return refuse("its spans must not fall from point to point");
+            return refuse("its durations must not decrease from point to point");
         }
         Ok(Self(points))
     }

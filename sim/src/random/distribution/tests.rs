@@ -242,13 +242,13 @@ fn impossible_parameters_are_refused_with_what_was_expected() {
             "the span is 1 h 1 s, expected at most 1 h",
             "low is 2 ms, expected at most high, which is 1 ms",
             "high is 1 h 1 s, expected at most 1 h",
-            "deviation is 0, expected more (what never varies is a fixed span)",
+            "deviation is 0, expected more (use a fixed duration for a constant)",
             "sigma is NaN, expected a number above 0 and at most 10",
             "sigma is 11, expected a number above 0 and at most 10",
-            "mean is 0, expected more (what never varies is a fixed span)",
+            "mean is 0, expected more (use a fixed duration for a constant)",
             "shape is -1, expected a number above 0 and at most 1000000",
-            "the mixture has no part to choose, expected at least one with a weight above 0",
-            "a part of the mixture is a mixture itself, expected its parts in its place",
+            "the mixture is empty, expected at least one part with a weight above 0",
+            "mixtures cannot be nested, expected the inner parts in the outer mixture",
         ]
     );
 }
@@ -321,10 +321,10 @@ fn points_that_make_no_table_are_refused() {
             refuse(&[(0, 2), (1_000_000, 3_600_001)]),
         ],
         [
-            "these points make no table: it must begin at 0 and end at 1,000,000 of a million",
-            "these points make no table: it must begin at 0 and end at 1,000,000 of a million",
-            "these points make no table: its shares must rise from point to point",
-            "these points make no table: its spans must not fall from point to point",
+            "these points are not a valid table: its shares must begin at 0 and end at 1,000,000 per million",
+            "these points are not a valid table: its shares must begin at 0 and end at 1,000,000 per million",
+            "these points are not a valid table: its shares must increase from point to point",
+            "these points are not a valid table: its durations must not decrease from point to point",
             "the longest is 1 h 1 ms, expected at most 1 h",
         ]
     );
