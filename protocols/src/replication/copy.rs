@@ -202,7 +202,7 @@ fn encode_id(tag: u8, id: EntryId) -> Vec<u8> {
 }
 
 fn decode_id(bytes: &[u8]) -> Result<EntryId, String> {
-    let wrong = || format!("an entry is named by {} bytes", bytes.len());
+    let wrong = || format!("an entry identifier of {} bytes", bytes.len());
     let (index, epoch) = bytes.split_at_checked(8).ok_or_else(wrong)?;
     let number = |bytes: &[u8]| Some(u64::from_le_bytes(bytes.try_into().ok()?));
     Ok(EntryId {

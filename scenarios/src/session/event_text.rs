@@ -236,10 +236,10 @@ mod tests {
     fn nodes_are_called_as_people_have_called_them() {
         let names = ["leader", "follower-1"].map(str::to_owned);
         let with_names = |text| with_names(text, &names);
-        let said = "n1 has entry 1, and its leader's log ends with entry 0";
+        let said = "n1 has entry 1, but its leader's log ends with entry 0";
         assert_eq!(
             with_names(said),
-            "follower-1 has entry 1, and its leader's log ends with entry 0"
+            "follower-1 has entry 1, but its leader's log ends with entry 0"
         );
         assert_eq!(with_names("é: n0, n1."), "é: leader, follower-1.");
         let nobody = "n2 is nobody, and segment-n1 a file; n1x, n, 1";

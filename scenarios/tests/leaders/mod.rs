@@ -154,8 +154,7 @@ fn a_report_says_what_an_arbiter_waited_for() {
             .is_some_and(|to| (8_000.0..8_500.0).contains(&to)),
         "{vacancy:?}"
     );
-    let expected =
-        "2 of 4 replicas answered, and with `any 1` it takes 3 to have every acknowledged write";
+    let expected = "2 of 4 replicas answered, but with `any 1` it needs 3 to be sure of every acknowledged write";
     assert_eq!(vacancy.waits_for, expected);
     let text = unwrapped(&report);
     assert!(text.contains("judge appointed nobody from "), "{text}");
@@ -315,7 +314,7 @@ fn a_leader_that_has_lost_its_disk_speaks_of_its_followers_by_their_names() {
         &scenario("replicas = 2", &format!("{}{replace}", put("100ms"))),
         1,
     );
-    let said = "follower-1 has entry 1, and its leader's log ends with entry 0";
+    let said = "follower-1 has entry 1, but its leader's log ends with entry 0";
     assert!(report.ended.contains(said), "{}", report.ended);
 }
 

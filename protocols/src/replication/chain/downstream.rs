@@ -107,7 +107,7 @@ impl Replica {
     /// broken its promise; going on would let the two logs differ for ever.
     fn is_behind(&self, other: NodeId, its_end: LogIndex) -> Halt {
         Halt::Corrupt(format!(
-            "{other} comes next and has entry {its_end}, which this log of {} entries lacks",
+            "the successor {other} has entry {its_end}, but this log has only {} entries",
             self.log.written()
         ))
     }

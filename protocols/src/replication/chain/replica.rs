@@ -445,11 +445,11 @@ impl Replica {
         match self.role {
             Role::Outside if self.chain.is_none() => "waits for the master".to_owned(),
             Role::Outside => "joins the chain".to_owned(),
-            _ if !self.has_settled() => "asks what was acknowledged before".to_owned(),
+            _ if !self.has_settled() => "asks which entries were acknowledged".to_owned(),
             Role::Alone if on_the_way == 0 => "is the whole chain".to_owned(),
             _ if on_the_way == 0 => String::new(),
-            _ if on_the_way == 1 => "1 entry on its way".to_owned(),
-            _ => format!("{on_the_way} entries on their way"),
+            _ if on_the_way == 1 => "1 entry in flight".to_owned(),
+            _ => format!("{on_the_way} entries in flight"),
         }
     }
 }

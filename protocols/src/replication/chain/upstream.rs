@@ -126,7 +126,7 @@ impl Replica {
         let applied = self.state.applied();
         if applied > to {
             return Err(Halt::Corrupt(format!(
-                "entry {applied} was acknowledged, and the chain has it not: its log parts after entry {to}"
+                "entry {applied} was acknowledged, but the chain lacks it: the logs diverge after entry {to}"
             )));
         }
         self.log.truncate(cx.disk(), to)?;

@@ -59,7 +59,7 @@ impl Record {
         }
         match parts.0.len() {
             0 => Ok(Self { encoding }),
-            left => Err(format!("{left} bytes at its end that are no cell")),
+            left => Err(format!("{left} trailing bytes that are not a cell")),
         }
     }
 

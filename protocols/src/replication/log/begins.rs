@@ -35,7 +35,7 @@ impl Begins {
     pub(super) fn read(disk: &mut dyn Disk) -> Result<Self, EngineError> {
         let mut begins = None;
         let mut read = |_, payload: &[u8]| {
-            begins = Some(Self::decode(payload).ok_or("it does not say where the log begins")?);
+            begins = Some(Self::decode(payload).ok_or("the start of the log is not recorded")?);
             Ok(())
         };
         let published = FrameOptions {
@@ -43,7 +43,7 @@ impl Begins {
             ..FrameOptions::default()
         };
         let (file, _) = FrameLog::open(disk, FILE_NAME, &FILE_KIND, published, &mut read)?;
-        let nothing = file.corrupt(file.end(), "it does not say where the log begins");
+        let nothing = file.corrupt(file.end(), "the start of the log is not recorded");
         file.close(disk)?;
         begins.ok_or(nothing)
     }

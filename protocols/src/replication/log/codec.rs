@@ -122,7 +122,7 @@ fn checked_len(len: u32, max: usize, what: &str) -> Result<usize, String> {
     let len = len as usize;
     if len > max {
         return Err(format!(
-            "a {what} of {len} bytes is longer than the most, {max}"
+            "a {what} of {len} bytes exceeds the limit of {max}"
         ));
     }
     Ok(len)

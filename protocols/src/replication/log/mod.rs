@@ -471,7 +471,7 @@ impl ReplicatedLog {
     /// That the log has no entry `index`, though it should.
     pub fn lacks(&self, index: LogIndex) -> EngineError {
         let what = format!(
-            "the log ends with entry {}, and entry {index} was applied",
+            "the log ends with entry {}, but entry {index} was applied",
             self.durable
         );
         let frames = &self.active.frames;

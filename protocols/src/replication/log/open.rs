@@ -102,9 +102,10 @@ impl Reader {
         let mut on_frame = |offset, payload: &[u8]| self.take(offset, payload);
         let (mut frames, found) = FrameLog::open(disk, &name, &kind, options, &mut on_frame)?;
         if is_followed && !self.goes_on {
-            return Err(
-                frames.corrupt(frames.end(), "another file follows, and it does not say so")
-            );
+            return Err(frames.corrupt(
+                frames.end(),
+                "another segment follows, but this one has no end marker",
+            ));
         }
         if self.goes_on && !is_followed {
             // A crash came before the next file was made. This one gets no more frames, and must not have a torn end.
@@ -123,7 +124,7 @@ impl Reader {
 
     fn take(&mut self, offset: u64, payload: &[u8]) -> Result<(), String> {
         if self.goes_on {
-            return Err("an entry stands behind the end".to_owned());
+            return Err("an entry follows the end marker".to_owned());
         }
         if payload == GOES_ON {
             self.goes_on = true;

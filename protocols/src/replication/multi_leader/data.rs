@@ -104,7 +104,7 @@ impl Data {
                 let update = Update::Add(writer.item(element));
                 (Kind::List, DataType::AddWinsSet, update)
             }
-            _ => return Err("this is no update"),
+            _ => return Err("this is not an update"),
         };
         let value = self
             .values

@@ -27,7 +27,7 @@ pub(super) struct Parts<'a>(pub(super) &'a [u8]);
 
 impl<'a> Parts<'a> {
     pub(super) fn part(&mut self) -> Result<&'a [u8], String> {
-        let lacks = "a part without its end";
+        let lacks = "a truncated part";
         let (length, rest) = self.0.split_first_chunk::<4>().ok_or(lacks)?;
         let length = u32::from_le_bytes(*length) as usize;
         let (part, rest) = rest.split_at_checked(length).ok_or(lacks)?;
@@ -36,7 +36,7 @@ impl<'a> Parts<'a> {
     }
 
     pub(super) fn number(&mut self) -> Result<u64, String> {
-        let (number, rest) = self.0.split_first_chunk().ok_or("half a number")?;
+        let (number, rest) = self.0.split_first_chunk().ok_or("a truncated number")?;
         self.0 = rest;
         Ok(u64::from_le_bytes(*number))
     }
@@ -64,7 +64,7 @@ impl<'a> Parts<'a> {
     pub(super) fn finish(self) -> Result<(), String> {
         match self.0.len() {
             0 => Ok(()),
-            left => Err(format!("{left} bytes at the end that belong to nothing")),
+            left => Err(format!("{left} unexpected bytes at the end")),
         }
     }
 }

@@ -278,7 +278,7 @@ impl Vacancy {
                     }
                 };
                 format!(
-                    "{of}, and with `{mode}` it takes {wanted} to have every acknowledged write"
+                    "{of}, but with `{mode}` it needs {wanted} to be sure of every acknowledged write"
                 )
             }
             Self::NobodyMayLead { answered: 1 } => {

@@ -362,8 +362,8 @@ impl Follower {
             SyncState::TakingCopy { .. } => match self.copy.as_ref().map_or(0, |copy| copy.parts())
             {
                 0 => "asking for a copy".to_owned(),
-                1 => "taking a copy: 1 part is here".to_owned(),
-                parts => format!("taking a copy: {parts} parts are here"),
+                1 => "receiving a copy: 1 part so far".to_owned(),
+                parts => format!("receiving a copy: {parts} parts so far"),
             },
         }
     }

@@ -52,7 +52,7 @@ impl Unled {
     pub(super) fn doing(&self, epoch: Epoch) -> String {
         match &self.votes {
             None => "has no leader".to_owned(),
-            Some(votes) => format!("stands for epoch {epoch}: {} for it", votes.len()),
+            Some(votes) => format!("candidate in epoch {epoch}; votes so far: {}", votes.len()),
         }
     }
 }

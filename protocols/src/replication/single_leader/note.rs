@@ -315,7 +315,7 @@ impl Note {
                 format!("becomes the leader of epoch {epoch} with {votes}")
             }
             Self::Follows { leader, epoch } => {
-                format!("follows {}, the leader of epoch {epoch}", name(leader))
+                format!("follows {} in epoch {epoch}", name(leader))
             }
             Self::SteppedDown { epoch } => format!("steps down in epoch {epoch}"),
             Self::Rewound { to, entries } => format!(
@@ -323,7 +323,7 @@ impl Note {
                 counted(entries)
             ),
             Self::CancelledRead { client } => format!(
-                "cancelled a long read by {}: it was in the way of the log",
+                "cancelled a long read by {}: it was blocking replication",
                 name(client)
             ),
             Self::Parked {
@@ -352,7 +352,7 @@ impl Note {
                 name(leader)
             ),
             Self::TookFromPast { leader, epoch } => format!(
-                "accepted a write from {}, the leader of the old epoch {epoch}",
+                "accepted a write from {} with the old epoch {epoch}",
                 name(leader)
             ),
             Self::Shoots { leader } => format!(

@@ -40,8 +40,8 @@ impl OpenReads {
     pub(super) fn doing(&self) -> String {
         match self.reads.iter().filter(|it| it.holds()).count() {
             0 => String::new(),
-            1 => "a long read holds the log up".to_owned(),
-            count => format!("{count} long reads hold the log up"),
+            1 => "a long read blocks replication".to_owned(),
+            count => format!("{count} long reads block replication"),
         }
     }
 }

@@ -148,8 +148,8 @@ impl Inspect for OutsideStore {
     fn status(&self) -> Status {
         Status::service(match (self.token, self.config.fencing) {
             (Epoch(0), _) => String::new(),
-            (token, true) => format!("takes writes of epoch {token} and later"),
-            (_, false) => "takes whoever's writes".to_owned(),
+            (token, true) => format!("accepts writes from epoch {token} on"),
+            (_, false) => "accepts writes from any leader".to_owned(),
         })
     }
 

@@ -51,7 +51,7 @@ impl Reign {
         let mut known = Known::default();
         let mut read = |_, payload: &[u8]| {
             known = Known::decode(payload)
-                .ok_or_else(|| format!("{} bytes where {PAYLOAD_BYTES} belong", payload.len()))?;
+                .ok_or_else(|| format!("{} bytes instead of {PAYLOAD_BYTES}", payload.len()))?;
             Ok(())
         };
         let (file, _) =

@@ -70,8 +70,8 @@ impl NodeRole<Node> for TokenStore {
 impl Inspect for TokenStore {
     fn status(&self) -> Status {
         Status::service(match self.floors.iter().all(Option::is_some) {
-            true => format!("keeps tokens of {} users", self.users.len()),
-            false => "asks the leaders how far they are".to_owned(),
+            true => format!("keeps the tokens of {} users", self.users.len()),
+            false => "asks the leaders for their positions".to_owned(),
         })
     }
 }

@@ -127,7 +127,7 @@ impl Follower {
     /// One short line on what it is doing.
     pub(super) fn doing(&self) -> String {
         match self.asked {
-            Some((after, _)) => format!("asking for what came after {after}"),
+            Some((after, _)) => format!("asking for transactions after {after}"),
             None => String::new(),
         }
     }

@@ -205,6 +205,6 @@ fn check_not_ahead(core: &Core, follower: NodeId, its_end: LogIndex) -> Handled 
         return Ok(());
     }
     Err(Halt::Corrupt(format!(
-        "{follower} has transaction {its_end}, and its leader's log ends with {end}"
+        "{follower} has transaction {its_end}, but its leader's log ends with {end}"
     )))
 }

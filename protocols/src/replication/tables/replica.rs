@@ -120,7 +120,7 @@ impl NodeRole<Node> for Replica {
                 Ok(())
             }
             (Role::Follower(_), Message::Gone { oldest }) => Err(Halt::Stopped(format!(
-                "it lacks what came after transaction {}, and the leader's log begins after {oldest}",
+                "it needs the transactions after {}, but the leader's log begins after {oldest}",
                 core.position
             ))),
             (_, message) => unreachable!("{from} sends this replica {message:?}"),

@@ -118,7 +118,7 @@ impl Parser {
             other => {
                 let found = other.map_or("the end".to_owned(), |it| format!("`{it}`"));
                 Err(self.error(format!(
-                    "expected a function, `values` or a text in quotes, found {found}"
+                    "expected a function, `values` or a quoted string, found {found}"
                 )))
             }
         }
@@ -128,7 +128,7 @@ impl Parser {
         self.at += 1;
         let text = self.take_while(|it| it != quote);
         if self.at == self.text.len() {
-            return Err(self.error(format!("expected {quote} at the end of the text")));
+            return Err(self.error(format!("expected {quote} at the end of the string")));
         }
         self.at += 1;
         Ok(Expression::Text(text.into()))

@@ -69,7 +69,7 @@ fn a_mistake_in_an_expression_is_named_with_its_place() {
     for (text, expected) in [
         (
             "",
-            "at character 1: expected a function, `values` or a text in quotes, found the end",
+            "at character 1: expected a function, `values` or a quoted string, found the end",
         ),
         ("max(values", "at character 11: expected `)`, found the end"),
         ("join(values)", "at character 12: expected `,`, found `)`"),
@@ -77,7 +77,10 @@ fn a_mistake_in_an_expression_is_named_with_its_place() {
             "first(values) x",
             "at character 15: expected the end, found `x`",
         ),
-        ("'open", "at character 6: expected ' at the end of the text"),
+        (
+            "'open",
+            "at character 6: expected ' at the end of the string",
+        ),
     ] {
         let error = Handler::parse(text).expect_err(text);
         assert_eq!(error.to_string(), expected);

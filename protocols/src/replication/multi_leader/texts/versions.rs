@@ -42,7 +42,7 @@ pub(super) fn read_versions(
     graph: &mut VersionGraph<Rope>,
     parts: &mut Parts<'_>,
 ) -> Result<(), String> {
-    let orphan = "a version without those before it";
+    let orphan = "a version without its predecessors";
     while !parts.0.is_empty() {
         let parent_count = parts.number()?;
         let id = parts.dot()?;

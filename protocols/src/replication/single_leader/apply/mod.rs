@@ -204,12 +204,12 @@ impl Applier {
         let late = core.log.durable().since(core.state.applied());
         let waiting = match late {
             0 => return String::new(),
-            1 => "1 entry waits".to_owned(),
-            late => format!("{late} entries wait"),
+            1 => "1 entry is waiting".to_owned(),
+            late => format!("{late} entries are waiting"),
         };
         match core.config.settings.apply.delay {
             Span::ZERO => format!("{waiting} to be applied"),
-            delay => format!("{delay} late on purpose: {waiting}"),
+            delay => format!("delayed by {delay} on purpose: {waiting}"),
         }
     }
 }

@@ -268,6 +268,6 @@ fn check_not_ahead(core: &Core, follower: NodeId, its_end: LogIndex) -> Handled 
         return Ok(());
     }
     Err(Halt::Corrupt(format!(
-        "{follower} has entry {its_end}, and its leader's log ends with entry {end}"
+        "{follower} has entry {its_end}, but its leader's log ends with entry {end}"
     )))
 }
