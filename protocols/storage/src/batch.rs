@@ -151,7 +151,7 @@ fn take_len(rest: &mut &[u8], max: usize, what: &str) -> Result<usize, String> {
     let len = u32::from_le_bytes(bytes) as usize;
     if len > max {
         return Err(format!(
-            "a {what} of {len} bytes is longer than the most, {max}"
+            "a {what} of {len} bytes exceeds the limit of {max}"
         ));
     }
     Ok(len)

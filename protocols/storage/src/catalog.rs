@@ -88,7 +88,7 @@ pub const CATALOG: &[EngineEntry] = &[
     EngineEntry {
         kind: EngineKind::Memory,
         name: "memory",
-        about: "an ordered map in memory: fast, and gone after a crash",
+        about: "an ordered map in memory: fast, but lost in a crash",
         settings: settings::NONE,
         open: |_, _| Ok((Box::new(MemoryEngine::new()), Recovery::default())),
     },
@@ -105,7 +105,7 @@ pub const CATALOG: &[EngineEntry] = &[
     EngineEntry {
         kind: EngineKind::Hash,
         name: "hash",
-        about: "a hash-indexed log: writes append, a key directory in memory says where each key is",
+        about: "a hash-indexed log: writes append, and an index in memory locates each key",
         settings: settings::HASH,
         open: |disk, options| {
             let (engine, recovery) = HashEngine::open(disk, options)?;
@@ -125,7 +125,7 @@ pub const CATALOG: &[EngineEntry] = &[
     EngineEntry {
         kind: EngineKind::BTree,
         name: "btree",
-        about: "a page B-tree: pages changed in place, and a redo log that mends them after a crash",
+        about: "a page B-tree: pages are updated in place, and a redo log repairs them after a crash",
         settings: settings::BTREE,
         open: |disk, options| {
             let (engine, recovery) = BTreeEngine::open(disk, options)?;
@@ -135,7 +135,7 @@ pub const CATALOG: &[EngineEntry] = &[
     EngineEntry {
         kind: EngineKind::Cow,
         name: "cow",
-        about: "a copy-on-write B-tree: no page in use is ever changed, and a meta page says which root holds",
+        about: "a copy-on-write B-tree: pages in use never change, and a meta page names the current root",
         settings: settings::COW,
         open: |disk, options| {
             let (engine, recovery) = CowEngine::open(disk, options)?;

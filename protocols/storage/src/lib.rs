@@ -212,19 +212,19 @@ pub enum EngineError {
         expected: String,
     },
     /// The key is longer than [`KEY_BYTES_MAX`].
-    #[error("a key of {0} bytes is longer than the most, {KEY_BYTES_MAX}")]
+    #[error("a key of {0} bytes exceeds the limit of {KEY_BYTES_MAX}")]
     KeyTooLong(usize),
     /// The value is longer than [`VALUE_BYTES_MAX`].
-    #[error("a value of {0} bytes is longer than the most, {VALUE_BYTES_MAX}")]
+    #[error("a value of {0} bytes exceeds the limit of {VALUE_BYTES_MAX}")]
     ValueTooLong(usize),
     /// The changes of one batch take more bytes than one record of the log may have.
-    #[error("a batch of {0} bytes is longer than the most, {max}", max = frame::PAYLOAD_BYTES_MAX)]
+    #[error("a batch of {0} bytes exceeds the limit of {max}", max = frame::PAYLOAD_BYTES_MAX)]
     BatchTooLong(usize),
     /// The engine keeps no log that could be shipped.
-    #[error("this engine keeps no log; it can't ship or take one")]
+    #[error("this engine keeps no log, so it can't ship or apply one")]
     NoLog,
     /// The log's beginning is gone: background work has dropped it. A copy must begin with a snapshot.
-    #[error("the log begins at {}; what came after {} is gone", oldest.0, from.0)]
+    #[error("the log begins at {}, so it can't be read from {}", oldest.0, from.0)]
     LogGone {
         /// What was asked for.
         from: Lsn,
@@ -248,7 +248,7 @@ pub enum EngineError {
         expected: String,
     },
     /// The slice is not what was shipped.
-    #[error("the slice of the log fails its checksum or is not well formed")]
+    #[error("the slice of the log fails its checksum or is malformed")]
     LogDamaged,
     /// A bulk load needs something that it was not given.
     #[error("a bulk load needs {0}")]

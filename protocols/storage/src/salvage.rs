@@ -139,7 +139,7 @@ impl Salvage<'_> {
     pub(super) fn frames(&mut self, name: &str) -> Result<Option<Remains>, EngineError> {
         match Remains::open(self.disk, name, self.options.planted) {
             Err(EngineError::Disk(DiskError::NotFound(_))) => {
-                self.lost(name, 0..0, "the file is gone");
+                self.lost(name, 0..0, "the file is missing");
                 Ok(None)
             }
             opened => opened.map(Some),
@@ -169,7 +169,7 @@ pub(super) fn each_payload(
     while let Some(piece) = frames.next(salvage.disk)? {
         match piece {
             Piece::Payload(payload) => on_payload(payload, salvage.on_change)?,
-            Piece::Gap(gap) => salvage.lost(name, gap, "no whole record begins here"),
+            Piece::Gap(gap) => salvage.lost(name, gap, "no complete record begins here"),
         }
     }
     Ok(())

@@ -289,7 +289,7 @@ fn event(millis: u64, text: &str) -> EventView {
 
 fn btree_store() -> StorageView {
     let about =
-        "a page B-tree: pages changed in place, and a redo log that mends them after a crash";
+        "a page B-tree: pages are updated in place, and a redo log repairs them after a crash";
     store(0, "btree", about, Some(inside(tree())))
 }
 
@@ -318,7 +318,7 @@ fn every_kind_of_storage_at_both_sizes() {
         (
             "hash",
             segments(),
-            "a hash-indexed log: writes append, a key directory in memory says where each key is",
+            "a hash-indexed log: writes append, and an index in memory locates each key",
         ),
         (
             "lsm",
@@ -328,7 +328,7 @@ fn every_kind_of_storage_at_both_sizes() {
         (
             "btree",
             tree(),
-            "a page B-tree: pages changed in place, and a redo log that mends them after a crash",
+            "a page B-tree: pages are updated in place, and a redo log repairs them after a crash",
         ),
     ];
     for (engine, shape, about) in engines {

@@ -239,7 +239,7 @@ fn a_file_that_is_gone_is_missed_whichever_it_is() {
             fs::rename(&file, &kept).unwrap();
             let refused = bench.refuses(&["get", "last"]);
             assert!(
-                refused.contains("gone") || refused.contains("no file"),
+                refused.contains("missing") || refused.contains("no file"),
                 "{refused}"
             );
             fs::rename(&kept, &file).unwrap();

@@ -42,7 +42,7 @@ struct Transfer {
 
 /// A replica lacks the rights for a decrement or a transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
-#[error("replica {actor} has the right to {available} decrements, and {requested} are needed")]
+#[error("replica {actor} has the right to {available} decrements, but needs {requested}")]
 pub struct InsufficientRights {
     /// The replica.
     pub actor: ActorId,

@@ -12,7 +12,7 @@ use crate::versioning::{self, ActorId, Dot, VersionVector};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum DecodeError {
     /// The bytes end too early, or a count or length is corrupt.
-    #[error("{needed} bytes are needed and only {left} are left")]
+    #[error("{needed} bytes are needed, but only {left} are left")]
     Truncated {
         /// Bytes that the next field needs.
         needed: u64,
@@ -32,13 +32,13 @@ pub enum DecodeError {
     #[error("an entry is empty")]
     EmptyEntry,
     /// The causal context contains the dots of everything that is stored.
-    #[error("the event {0} is missing in the causal context, or has no place of its own in it")]
+    #[error("the event {0} is missing from the causal context, or is used twice")]
     UnexpectedDot(Dot),
     /// A bounded counter has no replica that used more rights than it had.
     #[error("actor {0} has used more rights than it had")]
     Overspent(ActorId),
     /// A byte that tells variants apart has none of their values.
-    #[error("{0} stands for nothing here")]
+    #[error("{0} is not a valid tag here")]
     UnknownTag(u8),
     /// Maps are nested more deeply than [`NESTING_MAX`].
     #[error("the maps are nested too deeply")]

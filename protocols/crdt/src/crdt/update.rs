@@ -41,10 +41,10 @@ pub enum Update {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum UpdateError {
     /// The type of the value has no such update.
-    #[error("a value of this type has no such update")]
+    #[error("this type does not support that update")]
     WrongType,
     /// The field is in too many maps.
-    #[error("a field can be in at most {NESTING_MAX} maps")]
+    #[error("a field can be nested in at most {NESTING_MAX} maps")]
     NestedTooDeeply,
     /// The replica may not decrement a bounded counter that far, or has no such rights to give.
     #[error(transparent)]

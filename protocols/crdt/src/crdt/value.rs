@@ -147,7 +147,7 @@ impl fmt::Display for DataType {
 
 /// Two values that can't be merged: replicas disagree on the type of a key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
-#[error("a value of the type {received} can't be merged into one of the type {held}")]
+#[error("a value of type {received} can't be merged into one of type {held}")]
 pub struct TypeMismatch {
     /// The type of the value that stays.
     pub held: DataType,

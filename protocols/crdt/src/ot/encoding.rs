@@ -9,7 +9,7 @@ use crate::versioning::{ActorId, Dot};
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum DecodeError {
     /// The bytes end within a field.
-    #[error("the encoding is cut off")]
+    #[error("the encoding is truncated")]
     Truncated,
     /// An integer takes more bytes than it needs, or is out of range.
     #[error("an integer is out of range or not in its shortest form")]

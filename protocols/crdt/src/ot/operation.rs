@@ -49,7 +49,7 @@ pub struct TextEdit {
 
 /// An operation reaches beyond the end of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
-#[error("the operation needs a text of {needed} characters, and this one has {len}")]
+#[error("the operation needs a text of {needed} characters, but this one has {len}")]
 pub struct OutOfRangeError {
     /// The length that the operation needs, in characters.
     pub needed: usize,

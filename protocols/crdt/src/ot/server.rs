@@ -45,7 +45,7 @@ pub struct Reply {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum RefusedError {
     /// The client knows a revision that the server does not.
-    #[error("the client knows revision {known}, and the last one is {last}")]
+    #[error("the client claims revision {known}, but the latest is {last}")]
     UnknownRevision {
         /// The revision in the message.
         known: Revision,

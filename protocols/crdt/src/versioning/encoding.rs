@@ -9,7 +9,7 @@ use super::ActorId;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum DecodeError {
     /// The bytes end too early, or a count or length is corrupt.
-    #[error("{needed} bytes are needed and only {left} are left")]
+    #[error("{needed} bytes are needed, but only {left} are left")]
     Truncated {
         /// Bytes that the next field needs.
         needed: u64,

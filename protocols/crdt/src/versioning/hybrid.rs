@@ -38,9 +38,7 @@ impl fmt::Display for HybridTimestamp {
 /// A received timestamp that is too far ahead of the local wall clock. One of the two clocks is
 /// wrong.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
-#[error(
-    "the timestamp is {ahead} ahead of the local wall clock, and at most {ahead_max} is allowed"
-)]
+#[error("the timestamp is {ahead} ahead of the local wall clock, but the limit is {ahead_max}")]
 pub struct ClockAheadError {
     /// How far the timestamp is ahead.
     pub ahead: Span,

@@ -25,7 +25,7 @@ pub(super) fn verify(store: &mut Store, disk: &mut dyn Disk) -> Result<Census, E
     let census = check(store, disk, header.root, &mut met)?;
     if (census.keys, census.bytes) != (header.keys, header.live_bytes) {
         let what = format!(
-            "{} keys are counted, and {} are there",
+            "the key count is {}, but the tree has {}",
             header.keys, census.keys
         );
         return Err(store.corrupt(header.root.page, &what));
@@ -34,7 +34,7 @@ pub(super) fn verify(store: &mut Store, disk: &mut dyn Disk) -> Result<Census, E
     let listed = free_list(store, disk, &mut met)?;
     if listed != header.free_count {
         let what = format!(
-            "{} free pages are counted, and {listed} listed",
+            "the free page count is {}, but the free list has {listed}",
             header.free_count
         );
         return Err(store.corrupt(header.free_head, &what));
@@ -59,7 +59,7 @@ fn free_list(store: &mut Store, disk: &mut dyn Disk, met: &mut Met) -> Result<u3
         met.meet(store, no)?;
         let list = PageRef::clone(store.page(disk, no)?);
         if list.kind() != Some(Kind::Free) {
-            return Err(store.corrupt(no, "the list of free pages goes on with another page"));
+            return Err(store.corrupt(no, "the free list continues on a page of the wrong type"));
         }
         for index in 0..list.count() {
             met.meet(store, PageNo(list_entry(&list, index)))?;

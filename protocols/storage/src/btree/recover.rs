@@ -65,7 +65,7 @@ pub(super) fn open_sound(
     let has_before = meta::is_whole_before(disk, &mut file, &TREE_KIND, number)?;
     let gone = |what: &str| file.corrupt(PageNo(0), what);
     if numbers.first().is_none_or(|first| *first > meta.redo) {
-        return Err(gone("the redo log that it needs is gone"));
+        return Err(gone("the redo log that it needs is missing"));
     }
     let needed = meta.redo.min(meta.header.shippable);
     let numbers = Segments::drop_needless(disk, options, numbers, needed)?;
@@ -78,7 +78,7 @@ pub(super) fn open_sound(
         &mut recovery,
     )?;
     if log.oldest() > meta.redo {
-        return Err(gone("the redo log that it needs is gone"));
+        return Err(gone("the redo log that it needs is missing"));
     }
     if log.positions.end().0 < meta.redo {
         return Err(gone("the redo log ends before the last checkpoint"));
@@ -106,7 +106,7 @@ fn create(
         return Err(EngineError::Corrupt {
             file: name.to_owned(),
             offset: 0,
-            what: "its redo log is there, and the file itself is gone".to_owned(),
+            what: "the file is missing, although its redo log exists".to_owned(),
         });
     }
     let root = Root {
@@ -171,7 +171,10 @@ fn redo(
             } => {
                 apply(store, disk, at, number, changes, records)?;
                 if usize::from(count) > parts.len() {
-                    return Err(malformed(store, "parts of the batch are gone".to_owned()));
+                    return Err(malformed(
+                        store,
+                        "parts of the batch are missing".to_owned(),
+                    ));
                 }
                 parts.truncate(usize::from(count));
                 for (at, part) in parts.drain(..) {
@@ -263,5 +266,5 @@ pub(super) fn redo_cell(page: &mut Page, record: &Record<'_>) -> Result<(), Stri
         _ => false,
     };
     done.then_some(())
-        .ok_or_else(|| "a cell can't be set or removed again".to_owned())
+        .ok_or_else(|| "a change to a cell can't be redone".to_owned())
 }

@@ -340,7 +340,7 @@ impl<'a> Reader<'a> {
                 };
                 let pages: Vec<_> = pages.collect();
                 if pages.len() != crate::pages::chain::page_count(bytes.len()) {
-                    return Err("a chain has more pages than it needs, or fewer".to_owned());
+                    return Err("an overflow chain has the wrong number of pages".to_owned());
                 }
                 Ok(Record::Chain { bytes, pages })
             }
@@ -348,7 +348,7 @@ impl<'a> Reader<'a> {
                 let no = self.page()?;
                 let (lower, upper) = (usize::from(self.u16()?), usize::from(self.u16()?));
                 if lower < HEADER_BYTES || lower > upper || upper > PAGE_BYTES {
-                    return Err(format!("an image of bytes to {lower} and from {upper}"));
+                    return Err(format!("a page image with the invalid bounds {lower} and {upper}"));
                 }
                 let mut page = Box::new(Page::zeroed());
                 page.bytes_mut()[..lower].copy_from_slice(self.take(lower)?);
@@ -361,7 +361,7 @@ impl<'a> Reader<'a> {
                 for _ in 0..self.u16()? {
                     let (at, len) = (usize::from(self.u16()?), usize::from(self.u16()?));
                     if at + len > PAGE_BYTES {
-                        return Err(format!("{len} bytes at {at} of a page"));
+                        return Err(format!("{len} bytes at offset {at} do not fit in a page"));
                     }
                     pieces.push((at, self.take(len)?));
                 }
@@ -401,6 +401,6 @@ fn put_at(changes: &[u8], at: u32) -> Result<(&[u8], &[u8]), String> {
     match batch::changes(from).next() {
         Some(Ok(ChangeView::Put(key, value))) => Ok((key, value)),
         Some(Err(what)) => Err(what),
-        _ => Err("a record points to what is no put".to_owned()),
+        _ => Err("a record points to a change that is not a put".to_owned()),
     }
 }

@@ -59,7 +59,7 @@ pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
             Some(file)
         }
         Err(DiskError::NotFound(_)) => {
-            salvage.lost(&name, 0..0, "the file is gone");
+            salvage.lost(&name, 0..0, "the file is missing");
             None
         }
         Err(error) => return Err(error.into()),
@@ -102,7 +102,7 @@ impl Log {
             let payload = match frames.next(salvage.disk)? {
                 None => return Ok(()),
                 Some(Piece::Gap(gap)) => {
-                    salvage.lost(name, gap, "no whole record begins here");
+                    salvage.lost(name, gap, "no complete record begins here");
                     continue;
                 }
                 Some(Piece::Payload(payload)) => Bytes::copy_from_slice(payload),

@@ -132,7 +132,7 @@ impl Segments {
             }
             if first != end {
                 if last > first {
-                    let what = format!("the batches from {end} to {first} are gone");
+                    let what = format!("the batches from {end} to {first} are missing");
                     return Err(log.corrupt(0, &what));
                 }
                 Self::remove(disk, log)?;

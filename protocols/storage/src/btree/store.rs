@@ -114,7 +114,7 @@ impl Store {
         let is_newer = page.lsn() > self.log.positions.end().0;
         if is_newer && !self.is_planted(Planted::TreeTakesNewerPages) {
             let what = format!(
-                "the page was changed by batch {}, and the log ends at {}",
+                "the page was changed by batch {}, but the log ends at {}",
                 page.lsn(),
                 self.log.positions.end().0
             );
@@ -388,14 +388,14 @@ impl WritePages for Store {
         let head = self.header.free_head;
         if !head.is_some() {
             let no = PageNo(self.header.page_count);
-            self.header.page_count =
-                no.0.checked_add(1)
-                    .ok_or_else(|| self.corrupt(no, "the file can't have more pages"))?;
+            self.header.page_count = no.0.checked_add(1).ok_or_else(|| {
+                self.corrupt(no, "the file has reached the maximum number of pages")
+            })?;
             return Ok(no);
         }
         let list = self.page(disk, head)?;
         if list.kind() != Some(Kind::Free) {
-            return Err(self.corrupt(head, "the list of free pages goes on with another page"));
+            return Err(self.corrupt(head, "the free list continues on a page of the wrong type"));
         }
         let Some(last) = list.count().checked_sub(1) else {
             self.header.free_head = list.left();

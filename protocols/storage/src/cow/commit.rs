@@ -68,7 +68,7 @@ pub(super) fn open_sound(
     let sealed = read_seal(disk, &mut file)?;
     match sealed {
         Some(sealed) if sealed > number => {
-            let what = format!("commit {sealed} was durable, and its meta page is gone");
+            let what = format!("commit {sealed} was durable, but its meta page is missing");
             return Err(file.corrupt(PageNo((sealed % 2) as u32), &what));
         }
         None if !has_before => {

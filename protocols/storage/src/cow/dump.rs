@@ -35,7 +35,7 @@ pub(super) fn verify(
     let census = check(store, disk, tree.root, &mut met)?;
     if (census.keys, census.bytes) != (tree.keys, tree.live_bytes) {
         let what = format!(
-            "{} keys are counted, and {} are there",
+            "the key count is {}, but the tree has {}",
             tree.keys, census.keys
         );
         return Err(store.corrupt(tree.root.page, &what));
@@ -70,7 +70,10 @@ fn verify_list(store: &mut Store, disk: &mut dyn Disk) -> Result<(), EngineError
     let place = newest.list.first().copied().unwrap_or_default();
     let listed = Listed::read(disk, &mut store.file, &newest)?;
     if listed != store.listed {
-        return Err(store.corrupt(place, "the list of free pages is not the one in memory"));
+        return Err(store.corrupt(
+            place,
+            "the free list on disk differs from the one in memory",
+        ));
     }
     let mut listed: Vec<PageNo> = listed.iter().flat_map(Listed::numbers).collect();
     let waiting = store.pages.waiting.iter().map(|page| page.no);
@@ -78,7 +81,10 @@ fn verify_list(store: &mut Store, disk: &mut dyn Disk) -> Result<(), EngineError
     listed.sort_unstable();
     free.sort_unstable();
     if !store.is_dirty && listed != free {
-        return Err(store.corrupt(place, "the list of free pages lists others than are free"));
+        return Err(store.corrupt(
+            place,
+            "the free list does not match the pages that are free",
+        ));
     }
     Ok(())
 }
@@ -93,7 +99,7 @@ fn nothing_is_used_again(
     check(store, disk, root, &mut met)?;
     let free = met.pages().find(|no| store.pages.free.contains(no));
     match free {
-        Some(no) => Err(store.corrupt(no, "the page is free, and somebody needs it")),
+        Some(no) => Err(store.corrupt(no, "the page is free but still in use")),
         None => Ok(()),
     }
 }
@@ -126,7 +132,7 @@ pub(super) fn dump(
             line(&format!("page {}: list of free pages", no.0));
         } else if waiting.contains(&no) {
             line(&format!(
-                "page {}: needed by a snapshot or a meta page alone",
+                "page {}: needed only by a snapshot or a meta page",
                 no.0
             ));
         } else {

@@ -73,7 +73,7 @@ impl Listed {
         while no.is_some() {
             let page = file.read(disk, no)?;
             if page.kind() != Some(Kind::Free) || page.count() % 2 == 1 {
-                return Err(file.corrupt(no, "the list of free pages goes on with another page"));
+                return Err(file.corrupt(no, "the free list continues on a page of the wrong type"));
             }
             let mut runs: Vec<RunOfPages> = Vec::with_capacity(page.count() / 2);
             for slot in 0..page.count() / 2 {
@@ -81,7 +81,7 @@ impl Listed {
                 let len = page.u32_at(HEADER_BYTES + 8 * slot + 4);
                 count += u64::from(len);
                 if count > u64::from(meta.tree.page_count) || first.checked_add(len).is_none() {
-                    return Err(file.corrupt(no, "more pages are free than there are"));
+                    return Err(file.corrupt(no, "the free list has more pages than the file"));
                 }
                 runs.push((PageNo(first), len));
             }
@@ -91,7 +91,7 @@ impl Listed {
                 runs: runs.into(),
             });
             if list.len() > meta.tree.page_count as usize {
-                return Err(file.corrupt(no, "the list of free pages goes round"));
+                return Err(file.corrupt(no, "the free list has a cycle"));
             }
             no = page.left();
         }

@@ -31,7 +31,7 @@ fn read(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
     let file = match salvage.disk.open(&name, OpenMode::Existing) {
         Ok(file) => file,
         Err(DiskError::NotFound(_)) => {
-            salvage.lost(&name, 0..0, "the file is gone");
+            salvage.lost(&name, 0..0, "the file is missing");
             return Ok(0);
         }
         Err(error) => return Err(error.into()),

@@ -125,7 +125,7 @@ impl Store {
         self.make_room(disk)?;
         let page = self.file.read(disk, no)?;
         if page.lsn() > self.epoch && !self.is_planted(Planted::TreeTakesNewerPages) {
-            let what = "the page is newer than the tree: pages of different times";
+            let what = "the page is newer than the tree: the file mixes pages from different times";
             return Err(self.corrupt(no, what));
         }
         Ok(self.pool.insert(no, page, false))
@@ -309,8 +309,8 @@ impl WritePages for Store {
         }
         let no = PageNo(self.tree.page_count);
         let more = self.tree.page_count.checked_add(1);
-        self.tree.page_count =
-            more.ok_or_else(|| self.corrupt(no, "the file can't have more pages"))?;
+        self.tree.page_count = more
+            .ok_or_else(|| self.corrupt(no, "the file has reached the maximum number of pages"))?;
         Ok(no)
     }
 

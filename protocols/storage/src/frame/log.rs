@@ -164,7 +164,10 @@ impl FrameLog {
         let log = Self::at(file, name, end, options.into());
         let len = disk.len(file)?;
         if len != end {
-            return Err(log.corrupt(len.min(end), "the file has another length than was written"));
+            return Err(log.corrupt(
+                len.min(end),
+                "the file's length differs from what was written",
+            ));
         }
         Ok(log)
     }
@@ -434,7 +437,7 @@ impl FrameLog {
         if len != self.end {
             return Err(self.corrupt(
                 len.min(self.end),
-                "the file has another length than was written",
+                "the file's length differs from what was written",
             ));
         }
         let bad = self.walk(disk, FILE_HEADER_BYTES, |at, payload| {
@@ -517,7 +520,7 @@ impl FrameLog {
             Ok(at) if at == offset => {}
             Ok(_) => {
                 self.poisoned = true;
-                return Err(self.corrupt(offset, "somebody else has written to the file"));
+                return Err(self.corrupt(offset, "another program has written to the file"));
             }
             Err(DiskError::Killed) => return Err(DiskError::Killed.into()),
             Err(error) if self.planted == Planted::LeavesTornAppends => return Err(error.into()),

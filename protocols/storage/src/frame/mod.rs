@@ -192,7 +192,7 @@ pub(crate) fn check_file_header(
     };
     if magic != kind.magic {
         return Err(foreign(format!(
-            "of another format (it begins with \"{}\")",
+            "in another format (it begins with \"{}\")",
             magic.escape_ascii()
         )));
     }

@@ -147,9 +147,11 @@ impl Recoverer<'_> {
             return Ok(found);
         }
         let why = if self.options.bad_end == BadEnd::IsCorrupt {
-            Some("no whole frame begins here, and the file was complete")
+            Some("no complete frame begins here, although the file was finished")
         } else if self.was_durable(at)? {
-            Some("no whole frame begins here, and later frames say that this part was durable")
+            Some(
+                "no complete frame begins here, although later frames show that this part was durable",
+            )
         } else {
             None
         };

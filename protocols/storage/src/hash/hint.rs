@@ -149,7 +149,7 @@ pub(super) fn read(
             entries.extend_from_slice(&payload[1..]);
             Ok(())
         }
-        _ => Err("a frame that is no part of a hint".to_owned()),
+        _ => Err("a frame that does not belong in a hint file".to_owned()),
     };
     let opened = FrameLog::open(disk, &name, &HINT_KIND, options, &mut on_frame);
     let log = match opened {

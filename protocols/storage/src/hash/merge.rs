@@ -472,7 +472,7 @@ impl HashEngine {
                 return Err(EngineError::Corrupt {
                     file: name,
                     offset: 0,
-                    what: "no part of the store has this file".to_owned(),
+                    what: "this file does not belong to the store".to_owned(),
                 });
             }
         }
@@ -481,7 +481,7 @@ impl HashEngine {
             Some(file) => Err(EngineError::Corrupt {
                 file,
                 offset: 0,
-                what: "the file is gone".to_owned(),
+                what: "the file is missing".to_owned(),
             }),
         }
     }

@@ -141,7 +141,7 @@ impl Opening<'_> {
         for (at, name) in files.segments.iter().enumerate() {
             if name.first != next && self.options.planted != Planted::HashKeepsCovered {
                 let missing = FileName::new(&self.options.file_prefix, next, name.first - 1);
-                self.damaged(&missing, 0, "segments of these numbers are missing")?;
+                self.damaged(&missing, 0, "the segments with these numbers are missing")?;
             }
             next = name.last + 1;
             let is_last = at + 1 == files.segments.len();
@@ -165,8 +165,7 @@ impl Opening<'_> {
             && self.options.planted != Planted::HashBelievesMerged
         {
             let (needs, end) = (needs.0, self.end.0);
-            let what =
-                format!("it was merged when there were {needs} batches, and there are {end}");
+            let what = format!("it was merged after {needs} batches, but the log has only {end}");
             self.damaged(&name, FILE_HEADER_BYTES, &what)?;
         }
         Ok(())
@@ -305,7 +304,7 @@ impl Opening<'_> {
                 _ if read.preamble.is_none() => {
                     return Err("no preamble comes before it".to_owned());
                 }
-                _ if read.footer.is_some() => return Err("a frame behind the footer".to_owned()),
+                _ if read.footer.is_some() => return Err("a frame after the footer".to_owned()),
                 Frame::Footer(footer) => read.footer = Some(footer),
                 Frame::Batch(records) => {
                     read.batches += 1;
@@ -347,7 +346,7 @@ impl Opening<'_> {
         if !preamble.is_merged {
             segment.to = Lsn(preamble.from.0 + read.batches);
             if read.footer.is_some_and(|footer| footer.to != segment.to) {
-                self.damaged(name, end, "the segment's footer tells of other batches")?;
+                self.damaged(name, end, "the segment's footer does not match its batches")?;
             }
         }
         self.needs(name, read.footer);
@@ -367,7 +366,7 @@ impl Opening<'_> {
             return Ok(());
         }
         let what = format!(
-            "it begins with batch {}, and the one before it ends at {}",
+            "it begins with batch {}, but the previous segment ends at {}",
             from.0, self.end.0
         );
         self.damaged(name, FILE_HEADER_BYTES, &what)

@@ -93,7 +93,7 @@ pub(super) fn parse(payload: &[u8]) -> Result<Frame<'_>, String> {
         }
         _ => None,
     };
-    frame.ok_or_else(|| "a frame that is no part of a segment".to_owned())
+    frame.ok_or_else(|| "a frame that does not belong in a segment".to_owned())
 }
 
 /// Pushes a record to `out`; without a value it is a tombstone.
@@ -165,7 +165,7 @@ pub(super) fn record_at(
     let (key_bytes, value_bytes) = (number(5) as usize, number(9) as usize);
     if key_bytes > KEY_BYTES_MAX || value_bytes > VALUE_BYTES_MAX {
         return Err(format!(
-            "a record of a key of {key_bytes} and a value of {value_bytes} bytes is longer than any"
+            "a record with a key of {key_bytes} bytes and a value of {value_bytes} bytes exceeds the limits"
         ));
     }
     let bytes = RECORD_HEADER_BYTES + key_bytes + value_bytes;
@@ -195,7 +195,7 @@ pub(super) fn value_in(
 ) -> Result<Range<usize>, String> {
     let view = record_at(record, 0, planted)?;
     if view.bytes as usize != record.len() || view.key != key || view.value.is_none() {
-        return Err("another record is where the key's was written".to_owned());
+        return Err("a different record is at the key's position".to_owned());
     }
     Ok(RECORD_HEADER_BYTES + key.len()..record.len())
 }

@@ -16,7 +16,7 @@ pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<(), EngineError> {
     for name in segments.iter().filter(|name| !is_covered(name)) {
         if name.first > next {
             let missing = FileName::new(&salvage.options.file_prefix, next, name.first - 1);
-            salvage.lost(&missing.segment(), 0..0, "the file is gone");
+            salvage.lost(&missing.segment(), 0..0, "the file is missing");
         }
         next = name.last + 1;
     }
@@ -94,7 +94,9 @@ fn read(salvage: &mut Salvage<'_>, name: &str) -> Result<(), EngineError> {
             lost -= u64::from(record.bytes);
             hand_on(record, salvage.on_change)?;
         }
-        let what = format!("no whole frame; {lost} of them are no whole record either");
+        let what = format!(
+            "no complete frame; {lost} of these bytes are not part of a complete record either"
+        );
         salvage.lost(name, gap, what);
     }
 }

@@ -77,7 +77,7 @@ impl Manifest {
         };
         let len = disk.len(file)?;
         if len > MANIFEST_BYTES_MAX {
-            return Err(corrupt(name, 0, "a manifest is never so long"));
+            return Err(corrupt(name, 0, "the manifest is too long"));
         }
         let mut bytes = vec![0; len as usize];
         let got = disk.read_at(file, 0, &mut bytes)?;
@@ -86,7 +86,7 @@ impl Manifest {
         check_file_header(&MANIFEST_KIND, name, header)?;
         let bytes = Bytes::from(bytes);
         let manifest = Self::decode(&bytes, planted)
-            .ok_or_else(|| corrupt(name, FILE_HEADER_BYTES, "the body is not what was written"))?;
+            .ok_or_else(|| corrupt(name, FILE_HEADER_BYTES, "the body is damaged"))?;
         // A process may have died and left it in the memory of the operating system only.
         disk.sync(file)?;
         disk.close(file)?;

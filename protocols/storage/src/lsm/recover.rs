@@ -177,7 +177,7 @@ impl Opening<'_> {
             return Err(corrupt(
                 &name,
                 0,
-                "the manifest is gone, and there are tables or logs",
+                "the manifest is missing, although there are tables or logs",
             ));
         }
         let manifest = Manifest {
@@ -248,7 +248,7 @@ impl Opening<'_> {
                     return Err(corrupt(
                         &name,
                         0,
-                        "the manifest names this log, and it is gone",
+                        "this log is in the manifest, but the file is missing",
                     ));
                 }
             }
@@ -278,7 +278,7 @@ impl Opening<'_> {
         let mut records = 0;
         let mut on_batch = |first: Sequence, changes: &[u8]| {
             if first <= sequence {
-                return Err("sequence numbers go back".to_owned());
+                return Err("sequence numbers decrease".to_owned());
             }
             sequence = Sequence(first.0 - 1);
             let bytes = Bytes::copy_from_slice(changes);
@@ -310,7 +310,7 @@ impl Opening<'_> {
             return Err(corrupt(
                 &name,
                 16,
-                "the log does not follow what came before it",
+                "the log does not continue from the previous one",
             ));
         }
         Ok(Some(Replayed {

@@ -87,9 +87,9 @@ fn manifest(salvage: &mut Salvage<'_>) -> Result<Option<Manifest>, EngineError> 
     let name = LsmEngine::manifest_name(&salvage.options.file_prefix);
     let what = match Manifest::read(salvage.disk, &name, salvage.options.planted) {
         Ok(Some((manifest, _))) => return Ok(Some(manifest)),
-        Ok(None) => "the file is gone",
+        Ok(None) => "the file is missing",
         Err(EngineError::Corrupt { .. } | EngineError::Format { .. }) => {
-            "the manifest is damaged: every table that is there is read"
+            "the manifest is damaged, so every table in the directory is read"
         }
         Err(error) => return Err(error),
     };
@@ -126,7 +126,7 @@ fn files(
         let named: Vec<TableId> = named.map(|table| table.id).collect();
         let gone: Vec<_> = named.iter().filter(|id| !tables.contains(id)).collect();
         for id in &gone {
-            salvage.lost(&table_name(salvage, **id), 0..0, "the file is gone");
+            salvage.lost(&table_name(salvage, **id), 0..0, "the file is missing");
         }
         // The manifest can be of another time than the tables; then everything counts that is there.
         if gone.is_empty() {
@@ -138,7 +138,7 @@ fn files(
             let is_noted = salvage.losses.iter().any(|loss| loss.file == name);
             let is_there = logs.iter().any(|(number, _)| *number == log.0);
             if log.0 > 0 && !is_there && !is_noted {
-                salvage.lost(&name, 0..0, "the file is gone");
+                salvage.lost(&name, 0..0, "the file is missing");
             }
         }
     }
@@ -164,7 +164,7 @@ fn read_logs(
             let payload = match piece {
                 Piece::Payload(payload) => payload,
                 Piece::Gap(gap) => {
-                    salvage.lost(name, gap, "no whole record begins here");
+                    salvage.lost(name, gap, "no complete record begins here");
                     continue;
                 }
             };
@@ -219,11 +219,11 @@ fn open_table(
             match found.tombstones {
                 Some(tombstones) => {
                     deletes.insert_all(&tombstones);
-                    let what = "its end is damaged, and nothing is lost with it";
+                    let what = "its end is damaged, but no data is lost";
                     salvage.lost(&name, 0..0, what);
                 }
                 None => {
-                    let what = "no more blocks are found, nor the range deletes of the table";
+                    let what = "the table's remaining blocks and its range deletes were not found";
                     salvage.lost(&name, found.end.min(len)..len, what);
                 }
             }
@@ -277,7 +277,7 @@ impl Source {
                 let from = index.checked_sub(1).map(|before| table.separator(before));
                 let what = between(from.as_deref(), Some(&table.separator(index)));
                 let (begin, end) = table.extent(index);
-                salvage.lost(name, begin..end, format!("{what} stood in this block"));
+                salvage.lost(name, begin..end, format!("this block held {what}"));
             }
         }
     }

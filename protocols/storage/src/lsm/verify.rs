@@ -50,7 +50,7 @@ impl LsmEngine {
             return Err(EngineError::Corrupt {
                 file: name,
                 offset: 0,
-                what: "the manifest is not the one that was written".to_owned(),
+                what: "the manifest differs from the one that was written".to_owned(),
             });
         }
         assert_eq!(
@@ -80,7 +80,7 @@ impl LsmEngine {
             return Err(EngineError::Corrupt {
                 file: missing.clone(),
                 offset: 0,
-                what: "the file is gone".to_owned(),
+                what: "the file is missing".to_owned(),
             });
         }
         Ok(())
@@ -116,7 +116,7 @@ impl LsmEngine {
         if (seen.entries, seen.tombstones)
             != (table.properties.entries, table.properties.tombstones)
         {
-            return Err(table.corrupt(0, "the table has another number of entries than it says"));
+            return Err(table.corrupt(0, "the table's entry count is wrong"));
         }
         Ok(())
     }
@@ -149,10 +149,10 @@ impl Seen {
         if !properties.range.contains(key)
             || !(properties.oldest..=properties.newest).contains(&sequence)
         {
-            return Err(table.corrupt(0, "an entry is outside of what the table says it covers"));
+            return Err(table.corrupt(0, "an entry is outside the table's recorded range"));
         }
         if table.has_filter() && !table.may_contain(KeyHash::of(key)) {
-            return Err(table.corrupt(0, "the filter denies a key that is there"));
+            return Err(table.corrupt(0, "the filter rejects a key that is in the table"));
         }
         self.entries += 1;
         self.tombstones += u64::from(is_delete);

@@ -97,8 +97,7 @@ impl Wal {
         begin: LogBegin,
         options: FrameOptions,
     ) -> Result<Self, EngineError> {
-        let mut nothing =
-            |_, _: &[u8]| Err("a log that was just made has something in it".to_owned());
+        let mut nothing = |_, _: &[u8]| Err("a newly created log is not empty".to_owned());
         let (frames, _) = FrameLog::open(disk, name, &LOG_KIND, options, &mut nothing)?;
         let mut wal = Self {
             number,
@@ -162,7 +161,7 @@ pub(super) enum Payload<'a> {
 
 /// Takes a payload apart.
 pub(super) fn decode(payload: &[u8]) -> Result<Payload<'_>, String> {
-    let bad = || "a payload of a log is not well formed".to_owned();
+    let bad = || "a log record is malformed".to_owned();
     match payload.first() {
         Some(&TAG_BEGIN) => LogBegin::decode(payload)
             .map(Payload::Begin)
@@ -214,12 +213,12 @@ pub(super) fn recover(
             is_torn_off = lost.contains(&said.before) || is_next && is_short;
             match is_next && !is_torn_off {
                 true => Ok(()),
-                false => Err("the log before it is gone".to_owned()),
+                false => Err("the previous log is missing".to_owned()),
             }
         }
         Payload::Batch(first, changes) => {
             if begin.is_none() && !is_salvage {
-                return Err("a log begins in its middle".to_owned());
+                return Err("a log lacks its start record".to_owned());
             }
             batches += 1;
             on_batch(first, changes)
@@ -262,7 +261,7 @@ fn cut_off(
         return Err(EngineError::Corrupt {
             file: name.to_owned(),
             offset: FILE_HEADER_BYTES,
-            what: "the log before this one has lost its end, and this one says that it was durable"
+            what: "the previous log has lost its end, although this one shows that it was durable"
                 .to_owned(),
         });
     }

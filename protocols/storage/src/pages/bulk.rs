@@ -338,7 +338,8 @@ impl<const LINKED: bool> WritePages for Loading<'_, LINKED> {
     fn allocate(&mut self, _: &mut dyn Disk) -> Result<PageNo, EngineError> {
         let no = PageNo(self.page_count);
         let more = self.page_count.checked_add(1);
-        self.page_count = more.ok_or_else(|| self.corrupt(no, "the file can't have more pages"))?;
+        self.page_count = more
+            .ok_or_else(|| self.corrupt(no, "the file has reached the maximum number of pages"))?;
         Ok(no)
     }
 

@@ -74,12 +74,15 @@ pub(super) fn link<S: ReadPages>(
     left: usize,
 ) -> Result<(PageNo, usize), EngineError> {
     if !no.is_some() {
-        return Err(store.corrupt(no, "a chain ends too early"));
+        return Err(store.corrupt(no, "an overflow chain ends too early"));
     }
     let page = store.page(disk, no)?;
     let (next, count) = (page.left(), page.count());
     if page.kind() != Some(Kind::Overflow) || count != left.min(CAPACITY_BYTES) {
-        return Err(store.corrupt(no, "a chain goes on with a page that is not its own"));
+        return Err(store.corrupt(
+            no,
+            "an overflow chain continues on a page that does not belong to it",
+        ));
     }
     Ok((next, count))
 }

@@ -28,8 +28,8 @@ impl Met {
     /// A page is met. It must be one of the file's, and new.
     pub(crate) fn meet<S: ReadPages>(&mut self, store: &S, no: PageNo) -> Result<(), EngineError> {
         match self.0.get_mut(no.0 as usize) {
-            None => Err(store.corrupt(no, "a page past the last one is referred to")),
-            Some(true) => Err(store.corrupt(no, "the page is referred to twice")),
+            None => Err(store.corrupt(no, "a reference points past the last page")),
+            Some(true) => Err(store.corrupt(no, "the page is referenced twice")),
             Some(met) => {
                 *met = true;
                 Ok(())
@@ -190,14 +190,16 @@ impl<S: ReadPages> Walk<'_, S> {
         if S::LINKED && !linked {
             return Err(self
                 .store
-                .corrupt(no, "siblings are not linked with each other"));
+                .corrupt(no, "siblings are not linked to each other"));
         }
         (self.last_leaf, self.next_leaf) = (no, Some(page.right()));
         self.census.leaves += 1;
         self.census.leaf_bytes += page.used() as u64;
         for (index, key) in keys.iter().enumerate() {
             if get_slot(self.store, self.disk, self.root, key)? != Some((no, index)) {
-                return Err(self.store.corrupt(no, "a key is not found where it stands"));
+                return Err(self
+                    .store
+                    .corrupt(no, "a lookup does not find a stored key"));
             }
             let bytes = match page.value(index) {
                 CellValue::Inline(bytes) => bytes.len(),
@@ -224,7 +226,9 @@ impl<S: ReadPages> Walk<'_, S> {
             no = next;
         }
         if no.is_some() {
-            return Err(self.store.corrupt(no, "a chain goes on after its end"));
+            return Err(self
+                .store
+                .corrupt(no, "an overflow chain continues past its end"));
         }
         Ok(())
     }
@@ -260,7 +264,7 @@ pub(crate) fn describe(page: &Page) -> String {
             page.left().0,
             page.lsn()
         ),
-        None => "of no known type".to_owned(),
+        None => "unknown type".to_owned(),
     }
 }
 
@@ -277,7 +281,7 @@ pub(crate) fn same_in_file(
     }
     let in_file = file.read(disk, no)?;
     if in_pool.is_some_and(|frame| !same(&frame.page, &in_file)) {
-        return Err(file.corrupt(no, "the page in the file is not the one in memory"));
+        return Err(file.corrupt(no, "the page in the file differs from the one in memory"));
     }
     Ok(())
 }
@@ -316,7 +320,7 @@ pub(crate) fn count_by_scan<S: ReadPages>(
             }
         }
         if count != census.keys {
-            let what = format!("a scan comes by {count} keys of {}", census.keys);
+            let what = format!("a scan finds {count} of {} keys", census.keys);
             return Err(store.corrupt(root.page, &what));
         }
     }

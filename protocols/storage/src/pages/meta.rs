@@ -158,11 +158,11 @@ pub(crate) fn verify(
 ) -> Result<(), EngineError> {
     let (found, _) = read_slot(disk, file, kind, slot_of(number))?;
     if found != number {
-        let what = format!("meta page {found} is where {number} was written");
+        let what = format!("found meta page {found} where {number} was written");
         return Err(file.corrupt(slot_of(number), &what));
     }
     if !is_other_torn && !is_whole_before(disk, file, kind, number)? {
-        return Err(file.corrupt(slot_of(number + 1), "the meta page before is damaged"));
+        return Err(file.corrupt(slot_of(number + 1), "the previous meta page is damaged"));
     }
     Ok(())
 }

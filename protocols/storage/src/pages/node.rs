@@ -389,7 +389,7 @@ pub(super) fn check(page: &Page) -> Result<(), String> {
     let slots_end = HEADER_BYTES + SLOT_BYTES * count;
     if upper < slots_end || upper > PAGE_BYTES {
         return Err(format!(
-            "{count} slots reach over the heap, which begins at {upper}"
+            "{count} slots overlap the heap, which begins at {upper}"
         ));
     }
     let is_leaf = page.is_leaf();
@@ -407,7 +407,7 @@ pub(super) fn check(page: &Page) -> Result<(), String> {
     }
     if bytes + page.dead() != PAGE_BYTES - upper {
         return Err(format!(
-            "{bytes} bytes of cells and {} that are dead in a heap of {}",
+            "{bytes} bytes of cells and {} dead bytes in a heap of {}",
             page.dead(),
             PAGE_BYTES - upper
         ));

@@ -88,7 +88,7 @@ pub(super) fn step_down<S: ReadPages>(
 
 pub(super) fn check_height<S: ReadPages>(store: &S, root: Root) -> Result<u8, EngineError> {
     if root.height == 0 || root.height > HEIGHT_MAX {
-        return Err(store.corrupt(root.page, "a tree of an impossible height"));
+        return Err(store.corrupt(root.page, "the tree has an impossible height"));
     }
     Ok(root.height - 1)
 }
@@ -304,7 +304,7 @@ pub(crate) fn scan<S: ReadPages>(
                 ScanDirection::Backward => (&page, &last),
             };
             if !is_before(left, right) {
-                let what = "the leaf stands behind one with greater keys: pages of different times";
+                let what = "the leaf follows one with greater keys: the file mixes pages from different times";
                 return Err(store.corrupt(place.leaf, what));
             }
         }

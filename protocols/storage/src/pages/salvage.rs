@@ -99,7 +99,7 @@ impl ReadPages for Damaged {
             }
             let page = match &mut self.file {
                 Some(file) => file.read(disk, no)?,
-                None => return Err(self.corrupt(no, "the file is gone")),
+                None => return Err(self.corrupt(no, "the file is missing")),
             };
             self.cached.insert(no, page);
         }
@@ -247,10 +247,8 @@ impl Walk {
         for (no, level, span) in &self.lost {
             let what = between(span.from.as_deref(), span.to.as_deref());
             let what = match level {
-                0 => format!("{what} stood in this page; older ones are kept where there are any"),
-                _ => format!(
-                    "this page led to {what}, which are kept as far as they were found without it"
-                ),
+                0 => format!("this page held {what}; older versions are kept where they exist"),
+                _ => format!("this page led to {what}; those that were found without it are kept"),
             };
             salvage.lost(&name, place_of(*no), what);
         }
@@ -343,7 +341,7 @@ fn rows_of(
             Some(_) => {}
             None => {
                 let begin = page.key(index).inline;
-                let what = format!("the row {} goes on in damaged pages", text(begin));
+                let what = format!("the row {} continues on damaged pages", text(begin));
                 let bytes = page.cell(index).len() as u64;
                 let at = no.offset();
                 salvage.lost(&pages.name, at..at + bytes, what);

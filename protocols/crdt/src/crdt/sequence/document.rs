@@ -25,7 +25,7 @@ pub enum InsertionOrder {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum SequenceError {
     /// The text that the edit refers to is shorter.
-    #[error("the edit needs a text of at least {needed} characters, and there are {length}")]
+    #[error("the edit needs a text of at least {needed} characters, but there are {length}")]
     OutOfRange {
         /// The length that would do.
         needed: u64,
@@ -34,7 +34,7 @@ pub enum SequenceError {
     },
     /// The author of the operation knew an event that this replica has yet to learn of. Apply that
     /// one first.
-    #[error("event {0} has to be applied before")]
+    #[error("event {0} must be applied first")]
     Missing(Dot),
     /// The author of the operation didn't know events that have been collected because all replicas
     /// were said to know them.

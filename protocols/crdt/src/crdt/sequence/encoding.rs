@@ -7,7 +7,7 @@ use crate::versioning::{ActorId, Dot};
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// The bytes end too early, or a count or length is corrupt.
-    #[error("{needed} bytes are needed and only {left} are left")]
+    #[error("{needed} bytes are needed, but only {left} are left")]
     Truncated {
         /// Bytes that the next field needs.
         needed: u64,

@@ -126,7 +126,7 @@ fn a_timestamp_too_far_ahead_is_refused() {
     assert_eq!(clock.receive(at(501), now), Err(error));
     assert_eq!(
         error.to_string(),
-        "the timestamp is 501 ms ahead of the local wall clock, and at most 500 ms is allowed"
+        "the timestamp is 501 ms ahead of the local wall clock, but the limit is 500 ms"
     );
     let received = clock.receive(at(500), now).expect("exactly the bound");
     assert_eq!(

@@ -290,7 +290,7 @@ fn a_crash_in_any_operation_of_taking_a_copy_does_no_harm() {
 fn a_half_copy_that_is_forgotten_is_no_replica() {
     let crashes = survives_crashes(Planted::ForgetHalfCopy, EngineKind::Log, CrashPolicy::Drop);
     let why = crashes.expect_err("it does not come up");
-    assert!(why.contains("is gone"), "{why}");
+    assert!(why.contains("the log begins at"), "{why}");
 }
 
 /// Whether a follower that has taken a copy while keys were added holds something else than its leader in the end.

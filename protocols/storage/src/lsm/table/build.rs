@@ -243,7 +243,7 @@ impl TableBuilder {
             return Err(super::corrupt(
                 &self.name,
                 at,
-                "somebody else has written to the file",
+                "another program has written to the file",
             ));
         }
         self.written += self.buffer.len() as u64;

@@ -166,9 +166,11 @@ impl Table {
         let file = disk
             .open(name, OpenMode::Existing)
             .map_err(|error| match error {
-                seedbed_sim::DiskError::NotFound(_) => {
-                    corrupt(name, 0, "the manifest names this table, and it is gone")
-                }
+                seedbed_sim::DiskError::NotFound(_) => corrupt(
+                    name,
+                    0,
+                    "this table is in the manifest, but the file is missing",
+                ),
                 other => other.into(),
             })?;
         let file_bytes = disk.len(file)?;
@@ -177,7 +179,7 @@ impl Table {
         frame::check_file_header(&TABLE_KIND, name, &header[..got])?;
         if file_bytes != expected.file_bytes {
             let what = format!(
-                "the table has {file_bytes} bytes, and the manifest says {}",
+                "the table has {file_bytes} bytes, but the manifest says {}",
                 expected.file_bytes
             );
             return Err(corrupt(name, file_bytes.min(expected.file_bytes), &what));
@@ -186,7 +188,7 @@ impl Table {
         let footer_at = file_bytes
             .checked_sub(FOOTER_BYTES as u64)
             .filter(|&at| at >= FILE_HEADER_BYTES)
-            .ok_or_else(|| corrupt(name, file_bytes, "the table is cut short"))?;
+            .ok_or_else(|| corrupt(name, file_bytes, "the table is truncated"))?;
         let mut bytes = [0; FOOTER_BYTES];
         disk.read_at(file, footer_at, &mut bytes)?;
         let crc = u32::from_le_bytes(bytes[44..48].try_into().expect("four bytes"));
@@ -196,7 +198,7 @@ impl Table {
                 corrupt(
                     name,
                     footer_at,
-                    "the footer is not the one that was written",
+                    "the footer differs from the one that was written",
                 )
             })?;
         let mut tail = vec![0; (footer_at - footer.filter_at) as usize];
@@ -315,7 +317,7 @@ impl Table {
     /// The error that a block, though its checksum is right, is not well formed.
     pub(super) fn malformed(&self, index: usize) -> EngineError {
         let (offset, _) = self.index.extent(index);
-        corrupt(&self.name, offset, "a block is not well formed")
+        corrupt(&self.name, offset, "a block is malformed")
     }
 
     /// The separator behind a data block.
@@ -365,14 +367,13 @@ impl Parts {
         let [filter, tombstones, index, properties] = parts;
         let filter = match filter.len() {
             0 => None,
-            _ => Some(Filter::new(&filter).ok_or(bad("the filter is not well formed"))?),
+            _ => Some(Filter::new(&filter).ok_or(bad("the filter is malformed"))?),
         };
         let tombstones =
-            Tombstones::decode(&tombstones).ok_or(bad("the range deletes are not well formed"))?;
+            Tombstones::decode(&tombstones).ok_or(bad("the range deletes are malformed"))?;
         let properties =
-            Properties::decode(&properties).ok_or(bad("the properties are not well formed"))?;
-        let index =
-            Index::decode(index, footer.filter_at).ok_or(bad("the index is not well formed"))?;
+            Properties::decode(&properties).ok_or(bad("the properties are malformed"))?;
+        let index = Index::decode(index, footer.filter_at).ok_or(bad("the index is malformed"))?;
         Ok(Self {
             filter,
             tombstones,

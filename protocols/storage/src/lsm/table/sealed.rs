@@ -57,7 +57,7 @@ impl Seal {
         let (covered, crc) = sealed
             .split_last_chunk::<4>()
             .filter(|(covered, _)| covered.len() >= SEAL_BYTES - 4)
-            .ok_or("a block is cut short")?;
+            .ok_or("a block is truncated")?;
         if !self.ignores_checksums && self.crc(covered) != u32::from_le_bytes(*crc) {
             return Err("a block fails its checksum");
         }
@@ -70,11 +70,11 @@ impl Seal {
                 let mut content = vec![0; length];
                 let unpacked = lz4_flex::block::decompress_into(payload, &mut content);
                 if !unpacked.is_ok_and(|bytes| bytes == length) {
-                    return Err("a packed block is damaged");
+                    return Err("a compressed block is damaged");
                 }
                 Ok(content.into())
             }
-            _ => Err("a block has a length or a tag that can't be"),
+            _ => Err("a block has an invalid length or tag"),
         }
     }
 

@@ -72,7 +72,7 @@ fn a_table_that_is_named_and_not_whole_is_refused_by_its_name() {
     let refused = LsmEngine::open(&mut disk, &by_hand())
         .map(|_| ())
         .unwrap_err();
-    assert!(refused.to_string().contains("it is gone"), "{refused}");
+    assert!(refused.to_string().contains("the file is missing"), "{refused}");
 }
 
 #[test]
@@ -89,7 +89,7 @@ fn a_missing_manifest_or_log_is_refused_and_nothing_is_removed() {
         let refused = LsmEngine::open(&mut disk, &by_hand())
             .map(|_| ())
             .unwrap_err();
-        assert!(refused.to_string().contains("gone"), "{name}: {refused}");
+        assert!(refused.to_string().contains("missing"), "{name}: {refused}");
         assert_eq!(disk.list().unwrap(), files);
     }
 }

@@ -502,7 +502,7 @@ fn files_of_other_versions_and_programs_are_refused_by_name() {
         let version = change(8, 9);
         assert!(version.contains("B-tree version 9"), "{version}");
         let magic = change(0, b'S');
-        assert!(magic.contains("of another format"), "{magic}");
+        assert!(magic.contains("in another format"), "{magic}");
     }
     // A segment of the log.
     let mut tree = Tree::new(EngineKind::BTree, options(4, 4000));
