@@ -200,7 +200,7 @@ impl<'a> Judge<'a> {
         let one_too_many = &failed[..=usize::try_from(most).expect("it is below the count")];
         let when = match self.faults().is_empty() {
             true => "",
-            false => " while a fault held",
+            false => " while a fault was active",
         };
         let reason = format!(
             "{count} operations were not served{when}; the limit is {most}: availability is violated."

@@ -24,8 +24,8 @@ use crate::measures::{Behind, each_read};
 use super::story::{between, object, quote_option, quote_update, tell, user};
 use super::{Order, Question, Ruling, Terms, Unsupported, Witness};
 
-const NO_READS: &str = "no read shows how old it was";
-const NO_WHOLE_VALUES: &str = "only reads of whole values that were written show how old they are";
+const NO_READS: &str = "no read has a known age";
+const NO_WHOLE_VALUES: &str = "only reads of values that were written whole have a known age";
 
 fn is_too_far(terms: &Terms, behind: &Behind) -> bool {
     terms.versions.is_some_and(|most| behind.versions > most)

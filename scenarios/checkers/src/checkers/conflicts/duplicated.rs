@@ -51,7 +51,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     match (witnesses.is_empty(), unjudged) {
         (true, Some(reason)) => Ok(Ruling::undecided(reason)),
         (true, None) if !judged => {
-            let reason = nothing_to_judge(history, &kinds, "whether an effect came twice");
+            let reason = nothing_to_judge(history, &kinds, "whether an effect occurred twice");
             Ok(Ruling::undecided(reason))
         }
         _ => Ok(Ruling::from_witnesses(witnesses, 0)),

@@ -366,12 +366,12 @@ fn of_list(
             let mut story = vec![tell(history, lost.id), tell(history, other)];
             story.push(holding.line(question.at));
             story.push(format!(
-                "{} was acknowledged and is not there, though {} is: no-lost-update is violated.",
+                "{} was acknowledged but is missing, although {} is present: no-lost-update is violated.",
                 capital(&quote_update(lost)),
                 quote_update(history.operation(other)),
             ));
             let summary = format!(
-                "{}'s append to {} is lost: {} is there without it",
+                "{}'s append to {} is lost: {} is present without it",
                 user(lost),
                 object(lost),
                 quote(appended(history.operation(other)).expect("an append")),
@@ -477,7 +477,7 @@ impl Sum {
         sum.is_negative = down;
         if up && down {
             return Err(
-                "additions have both signs, so that one missing looks like one too many".to_owned(),
+                "additions have both signs, so a lost one looks like a duplicated one".to_owned(),
             );
         }
         Ok(sum)

@@ -68,7 +68,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     witnesses.sort_by_key(|witness| witness.at);
     match (witnesses.is_empty(), unjudged) {
         (true, Some(reason)) => Ok(Ruling::undecided(reason)),
-        (true, None) if !judged => Ok(Ruling::undecided("no read shows what was there")),
+        (true, None) if !judged => Ok(Ruling::undecided("no read shows which write it saw")),
         _ => Ok(Ruling::from_witnesses(witnesses, 0)),
     }
 }

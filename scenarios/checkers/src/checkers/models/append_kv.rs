@@ -44,9 +44,9 @@ fn machine(setting: &Setting, history: &History) -> Result<Box<dyn Machine>, Str
     };
     let initial = match initial {
         None => kind.empty(),
-        Some(value) => kind
-            .whole(value)
-            .ok_or_else(|| wrong_shape("the initial value", "is a text or a list", Some(value)))?,
+        Some(value) => kind.whole(value).ok_or_else(|| {
+            wrong_shape("the initial value", "is a string or a list", Some(value))
+        })?,
     };
     let mut guides: Vec<Whole> = history
         .operations()
@@ -97,7 +97,7 @@ impl Kind {
 
     const fn name(self) -> &'static str {
         match self {
-            Self::Text => "a text, as elsewhere in this history",
+            Self::Text => "a string, as elsewhere in this history",
             Self::List => "a list, as elsewhere in this history",
         }
     }
@@ -277,7 +277,7 @@ impl Object for AppendKv {
                 let understood = matches!(self.kind, Kind::List) || piece.as_text().is_some();
                 return understood
                     .then_some(())
-                    .ok_or_else(|| wrong_shape("an append", "has a text", Some(piece)));
+                    .ok_or_else(|| wrong_shape("an append", "has a string", Some(piece)));
             }
             (Function::Read, Some(Some(value))) => ("a read returns", value),
             (Function::Write(value), _) => ("a write sets", value),

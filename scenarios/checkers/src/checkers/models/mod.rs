@@ -268,7 +268,7 @@ pub(super) trait Object: Debug {
 /// `the model queue has no read; it knows enqueue, dequeue`.
 fn unknown_function(entry: &ModelEntry, function: &Function) -> String {
     format!(
-        "the model {} has no {}; it knows {}",
+        "the model {} has no {}; it supports {}",
         entry.name,
         function.name(),
         entry.functions.join(", ")
@@ -292,5 +292,5 @@ fn initial_of<'a, T: Default>(
 /// Half a sentence about a value of the wrong shape: `a counter's read returns a number, and not "a"`.
 fn wrong_shape(what: &str, expected: &str, value: Option<&Value>) -> String {
     let found = super::story::quote_or_nothing(value);
-    format!("{what} {expected}, and not {found}")
+    format!("{what} {expected}, not {found}")
 }

@@ -510,7 +510,7 @@ fn a_function_that_the_model_lacks_is_bad_input_at_its_place() {
     assert_eq!(error.place, Place(2));
     assert_eq!(
         error.what,
-        "the model register has no dequeue; it knows read, write, delete"
+        "the model register has no dequeue; it supports read, write, delete"
     );
 }
 
