@@ -42,16 +42,16 @@ pub(super) fn standard() -> Settings {
 impl Family for Settings {
     fn refuses(&self, ability: Ability) -> Option<&'static str> {
         match ability {
-            Ability::Routing | Ability::Guards => Some("in a chain `reads` says who answers"),
-            Ability::Partitions => Some("a chain has all keys"),
+            Ability::Routing | Ability::Guards => Some("in a chain, `reads` selects the replica that answers"),
+            Ability::Partitions => Some("a chain holds all keys"),
             Ability::Upstreams => Some("each replica of a chain follows the one before it"),
             Ability::MayLead => Some("a chain has no leader"),
-            Ability::LateApply => Some("replicas of a chain apply at once"),
-            Ability::LongReads => Some("replicas of a chain read at once"),
-            Ability::Numbers => Some("a chain gives no numbers"),
+            Ability::LateApply => Some("replicas of a chain apply entries immediately"),
+            Ability::LongReads => Some("replicas of a chain answer reads immediately"),
+            Ability::Numbers => Some("a chain does not assign numbers"),
             Ability::Statements => Some("a chain has no tables"),
-            Ability::DataTypes => Some("a chain holds whole values"),
-            Ability::CompareAndSet => Some("a chain takes writes as they are"),
+            Ability::DataTypes => Some("a chain stores only whole values"),
+            Ability::CompareAndSet => Some("a chain has no conditional writes"),
             Ability::Levels => Some("a chain has no quorums"),
         }
     }
@@ -115,13 +115,13 @@ pub(super) fn read_master(
     before: &[Service],
 ) -> Option<Master> {
     if before.iter().any(is_master) {
-        kind.wrong("is the second master", |problem| {
-            problem.expected("one: two would make two chains")
+        kind.wrong("declares a second master", |problem| {
+            problem.expected("only one master, because two would form two chains")
         });
     }
     let protocol = cluster.map(|it| &it.protocol);
     if matches!(protocol, Some(Protocol::SingleLeader(_))) {
-        kind.wrong("says who is in a chain, and there is none", |problem| {
+        kind.wrong("declares a master, but the cluster is not a chain", |problem| {
             problem.expected("an `arbiter`, or `protocol = \"chain\"`")
         });
     }
@@ -132,8 +132,8 @@ pub(super) fn read_master(
     if let Some(Protocol::Chain(settings)) = protocol
         && timeout <= settings.heartbeat
     {
-        value.wrong("is no longer than a heartbeat", |problem| {
-            problem.expected("several heartbeats, or each silence takes a replica out")
+        value.wrong("is not longer than a heartbeat", |problem| {
+            problem.expected("several heartbeats, so that one late heartbeat does not remove a replica")
         });
     }
     let lease = match lease {
@@ -141,8 +141,8 @@ pub(super) fn read_master(
         Some(value) => {
             let lease = value.positive_duration()?;
             if lease >= timeout {
-                value.wrong("is no shorter than the timeout", |problem| {
-                    problem.expected("a lease that is over before its replica can be taken out")
+                value.wrong("is not shorter than the timeout", |problem| {
+                    problem.expected("a lease that expires before its replica can be removed")
                 });
             }
             lease
@@ -162,7 +162,7 @@ pub(super) fn check_master(root: &Table<'_>, cluster: Option<&Cluster>, services
         let expected = "a [[service]] of `kind = \"master\"`, with a `timeout`";
         root.report(
             |it| it.expected(expected),
-            "nobody says who is in the chain",
+            "the chain has no master",
         );
     }
 }

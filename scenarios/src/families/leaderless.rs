@@ -108,13 +108,13 @@ impl Family for Settings {
     fn refuses(&self, ability: Ability) -> Option<&'static str> {
         match ability {
             Ability::DataTypes | Ability::Levels | Ability::CompareAndSet => None,
-            Ability::Routing | Ability::Guards => Some("the levels `read` and `write` say who answers"),
+            Ability::Routing | Ability::Guards => Some("the levels `read` and `write` decide which replicas answer"),
             Ability::Partitions => Some("the ring places each key"),
             Ability::Upstreams => Some("no replica follows another"),
             Ability::MayLead => Some("there is no leader"),
-            Ability::LateApply => Some("replicas apply writes at once"),
-            Ability::LongReads => Some("replicas answer reads at once"),
-            Ability::Numbers => Some("without a leader nobody assigns numbers"),
+            Ability::LateApply => Some("replicas apply writes immediately"),
+            Ability::LongReads => Some("replicas answer reads immediately"),
+            Ability::Numbers => Some("there is no leader to assign numbers"),
             Ability::Statements => Some("there are no tables"),
         }
     }
@@ -262,16 +262,16 @@ fn read_changes(value: &Value<'_>, cluster_per_site: bool, members: &Members<'_,
     let mut all: Vec<Change> = Vec::new();
     let example = "changes, such as `{ at = \"1s\", join = \"replica-4\" }`";
     for item in value.items(example, CHANGES_MAX).unwrap_or_default() {
-        let Some(table) = item.table("a change of the members") else {
+        let Some(table) = item.table("a membership change") else {
             continue;
         };
-        let at = table.required("at", "when, such as \"1s\"");
+        let at = table.required("at", "a time, such as \"1s\"");
         let at = at.and_then(|value| read_moment(&value, members.duration));
         let leaves = table.optional("leave");
         let (joins, replica) = match &leaves {
             Some(_) => {
                 if let Some(joins) = table.optional("join") {
-                    joins.out_of_place("another change may say it: one replica joins or leaves");
+                    joins.out_of_place("each change lets one replica join or leave");
                 }
                 (false, leaves)
             }
@@ -285,8 +285,8 @@ fn read_changes(value: &Value<'_>, cluster_per_site: bool, members: &Members<'_,
         let before = all.iter().rev().find(|it| it.node == node);
         if before.is_some_and(|it| it.joins == joins) {
             let message = match joins {
-                true => "names a replica that is a member by then",
-                false => "names a replica that has left by then",
+                true => "names a replica that is already a member at that time",
+                false => "names a replica that has already left at that time",
             };
             replica.wrong(message, |problem| {
                 problem.expected("a replica that joins and leaves in turn")
@@ -303,8 +303,8 @@ fn read_changes(value: &Value<'_>, cluster_per_site: bool, members: &Members<'_,
         !all_members.iter().all(has_member)
     };
     if replicas.iter().any(|it| is_empty(&it.site)) {
-        value.wrong("leaves nobody on the ring for a while", |problem| {
-            problem.expected("one member at least at all times")
+        value.wrong("leaves the ring empty", |problem| {
+            problem.expected("at least one member at all times")
         });
     }
     all
@@ -334,7 +334,7 @@ fn read_speculation(value: &Value<'_>) -> Option<Speculation> {
             value.positive_duration().map(Speculation::After)
         }
         _ => {
-            let message = format!("is {}, which is no time to ask", quoted(text));
+            let message = format!("is {}, which is not a valid value", quoted(text));
             value.wrong(&message, |problem| {
                 problem.expected("`never`, `always`, a duration such as \"20ms\", or a percentile such as \"p99\"")
             });

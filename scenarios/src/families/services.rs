@@ -99,9 +99,10 @@ pub(crate) fn read_services(
             _ => None,
         };
         if let (Some(kind), Some((why, cluster))) = (&kind, leads_itself) {
-            kind.wrong(&format!("has nothing to do: {why}"), |problem| {
-                problem.expected(format!("no [[service]] in a {cluster} cluster"))
-            });
+            kind.wrong(
+                &format!("declares a service that is not used: {why}"),
+                |problem| problem.expected(format!("no [[service]] in a {cluster} cluster")),
+            );
         }
         let read = match (known, &kind) {
             (Some(KindName::Arbiter), Some(kind)) => {
@@ -113,13 +114,15 @@ pub(crate) fn read_services(
             (Some(KindName::TokenStore), Some(kind)) => {
                 let protocol = cluster.map(|it| &it.protocol);
                 if protocol.is_some_and(|it| it.family().refuses(Ability::Guards).is_some()) {
-                    kind.wrong("keeps tokens, and this protocol has none", |problem| {
-                        problem.expected("the protocol `single-leader`")
-                    });
+                    kind.wrong(
+                        "declares a token store, but this protocol has no tokens",
+                        |problem| problem.expected("the protocol `single-leader`"),
+                    );
                 }
                 if services.iter().any(|it| it.kind == ServiceKind::TokenStore) {
-                    kind.wrong("is the second store of tokens", |problem| {
-                        problem.expected("one: devices must find each other's")
+                    kind.wrong("declares a second token store", |problem| {
+                        problem
+                            .expected("only one, so that a user's clients find each other's tokens")
                     });
                 }
                 Some(ServiceKind::TokenStore)
@@ -152,7 +155,7 @@ pub(crate) fn check_stores(root: &Table<'_>, services: &[Service], clients: &[Cl
     if shares && !services.iter().any(|it| it.kind == ServiceKind::TokenStore) {
         root.report(
             |problem| problem.expected("a [[service]] of the kind `token-store`"),
-            "clients share their tokens, and nothing keeps them",
+            "clients share their tokens, but there is no token store",
         );
     }
 }
@@ -166,26 +169,29 @@ fn read_outside_store(
     let fencing = table.or("fencing", false, Value::boolean);
     let is_other = |it: &Service| matches!(it.kind, ServiceKind::OutsideStore { .. });
     if before.iter().any(is_other) {
-        kind.wrong("is the second outside store", |problem| {
-            problem.expected("one: the leader writes to no more")
+        kind.wrong("declares a second outside store", |problem| {
+            problem.expected("only one outside store")
         });
     }
     let cluster = cluster?;
     let Protocol::SingleLeader(settings) = &cluster.protocol else {
-        kind.wrong("is written to by a leader", |problem| {
-            problem.expected("the protocol `single-leader`")
-        });
+        kind.wrong(
+            "declares an outside store, which this protocol does not write to",
+            |problem| problem.expected("the protocol `single-leader`"),
+        );
         return None;
     };
     if !cluster.partitions.is_empty() {
-        kind.wrong("is written to by one leader", |problem| {
-            problem.expected("no [[partition]]: each has a leader of its own")
-        });
+        kind.wrong(
+            "declares an outside store, which supports only one leader",
+            |problem| problem.expected("no [[partition]], because each has its own leader"),
+        );
     }
     if settings.retention.keep != Keep::Everything {
-        kind.wrong("may need any entry of the log", |problem| {
-            problem.expected("no `retention` in [cluster]")
-        });
+        kind.wrong(
+            "declares an outside store, which may need any entry of the log",
+            |problem| problem.expected("no `retention` in [cluster]"),
+        );
     }
     Some(ServiceKind::OutsideStore { fencing })
 }
@@ -205,8 +211,8 @@ fn read_arbiter(
         .iter()
         .any(|it| matches!(it.kind, ServiceKind::Arbiter(_)))
     {
-        kind.wrong("is the second arbiter", |problem| {
-            problem.expected("one: two could say different things")
+        kind.wrong("declares a second arbiter", |problem| {
+            problem.expected("only one arbiter, because two could disagree")
         });
     }
     let timeout = table.required("timeout", "a duration, such as \"500ms\"");
@@ -219,42 +225,58 @@ fn read_arbiter(
     if let Some(value) = table.optional("lag_max")
         && arbiter.lag_max.is_some_and(|it| it <= heartbeat)
     {
-        value.wrong("is no longer than a heartbeat", |problem| {
-            problem.expected("several heartbeats: the leader says no sooner how far it is")
+        value.wrong("is not longer than a heartbeat", |problem| {
+            problem.expected(
+                "several heartbeats, because the leader reports its position once per heartbeat",
+            )
         });
     }
     if cluster.is_some_and(|it| !it.partitions.is_empty()) {
-        kind.wrong("decides who leads all replicas", |problem| {
-            problem.expected("no [[partition]], or no arbiter: each partition has its own leader")
-        });
+        kind.wrong(
+            "declares an arbiter, which appoints one leader for all replicas",
+            |problem| {
+                problem
+                    .expected("no [[partition]], or no arbiter: each partition has its own leader")
+            },
+        );
     }
     let timeout = timeout?;
     if let Some(Protocol::Chain(_)) = cluster.map(|it| &it.protocol) {
-        kind.wrong("appoints leaders, and a chain has none", |problem| {
-            problem.expected("a `master`")
-        });
+        kind.wrong(
+            "declares an arbiter, but a chain has no leader to appoint",
+            |problem| problem.expected("a `master`"),
+        );
     }
     if let Some(Protocol::SingleLeader(settings)) = cluster.map(|it| &it.protocol) {
         if settings.election.is_some() {
-            kind.wrong("decides who leads, and so do the replicas", |problem| {
-                problem.expected("no `election` in [cluster], or no arbiter")
-            });
+            kind.wrong(
+                "declares an arbiter, but the replicas elect their leader",
+                |problem| problem.expected("no `election` in [cluster], or no arbiter"),
+            );
         }
         if !settings.upstreams.is_empty() {
-            kind.wrong("tells replicas whom to follow, and so do they", |problem| {
-                problem.expected("no `upstream` at a [[node]], or no arbiter")
-            });
+            kind.wrong(
+                "declares an arbiter, but some replicas have a fixed upstream",
+                |problem| problem.expected("no `upstream` at a [[node]], or no arbiter"),
+            );
         }
         if arbiter.timeout <= heartbeat {
-            timeout.wrong("is no longer than a heartbeat", |problem| {
-                problem.expected("several heartbeats, or each silence deposes the leader")
+            timeout.wrong("is not longer than a heartbeat", |problem| {
+                problem.expected(
+                    "several heartbeats, so that one late heartbeat does not depose the leader",
+                )
             });
         }
     }
     if let Some(Protocol::Tables(_)) = cluster.map(|it| &it.protocol) {
-        kind.wrong("decides who leads", |problem| {
-            problem.expected("`protocol = \"single-leader\"`: with tables the leader never changes")
-        });
+        kind.wrong(
+            "declares an arbiter, which this protocol does not support",
+            |problem| {
+                problem.expected(
+                    "`protocol = \"single-leader\"`, because with tables the leader never changes",
+                )
+            },
+        );
     }
     Some(arbiter)
 }

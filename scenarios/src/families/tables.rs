@@ -52,16 +52,16 @@ impl Family for Settings {
         match ability {
             Ability::Routing | Ability::Statements => None,
             Ability::Guards => Some(
-                "with `protocol = \"tables\"` clients read at the leader, at any follower or at a sticky one",
+                "with `protocol = \"tables\"`, clients read from the leader, from any follower or from a sticky one",
             ),
             Ability::Partitions => Some("tables have no partitions"),
-            Ability::Upstreams => Some("with tables every follower follows the leader"),
-            Ability::MayLead => Some("with tables the leader never changes"),
-            Ability::LateApply => Some("replicas with tables apply at once"),
-            Ability::LongReads => Some("replicas with tables read at once"),
-            Ability::Numbers => Some("with tables a column counts"),
-            Ability::DataTypes | Ability::CompareAndSet => Some("with tables an UPDATE says it"),
-            Ability::Levels => Some("with tables one replica answers"),
+            Ability::Upstreams => Some("with tables, every follower follows the leader"),
+            Ability::MayLead => Some("with tables, the leader never changes"),
+            Ability::LateApply => Some("replicas with tables apply transactions immediately"),
+            Ability::LongReads => Some("replicas with tables answer reads immediately"),
+            Ability::Numbers => Some("with tables, use an AUTO_INCREMENT column"),
+            Ability::DataTypes | Ability::CompareAndSet => Some("with tables, use an UPDATE statement"),
+            Ability::Levels => Some("with tables, one replica answers"),
         }
     }
 
@@ -137,7 +137,7 @@ pub(crate) fn read_statements(
     check_protocol(value, protocol);
     let items = value.items("statements", LOAD_STATEMENTS_MAX)?;
     if items.is_empty() {
-        value.wrong("holds nothing", |problem| {
+        value.wrong("is empty", |problem| {
             problem.expected("at least one statement")
         });
     }
@@ -184,7 +184,7 @@ fn is_sound(value: &Value<'_>, text: &str) -> bool {
 fn check_protocol(value: &Value<'_>, protocol: Option<&Protocol>) {
     if protocol.is_some_and(|it| it.family().refuses(Ability::Statements).is_some()) {
         let able = who_can(Ability::Statements).replace('`', "\"");
-        value.out_of_place(&format!("statements go with `protocol = {able}`"));
+        value.out_of_place(&format!("statements require `protocol = {able}`"));
     }
 }
 

@@ -172,7 +172,11 @@ impl fmt::Display for Budget {
         };
         match self.clock_error_ppm {
             None => f.write_str(replaced),
-            Some(ppm) => write!(f, "{replaced}, clocks run true within {} %", ppm / 10_000),
+            Some(ppm) => write!(
+                f,
+                "{replaced}, clocks are accurate within {} %",
+                ppm / 10_000
+            ),
         }
     }
 }

@@ -62,7 +62,7 @@ reads = "quorum""#,
 pub static CATALOG: &[Mode] = &[
     Mode {
         name: "asynchronous",
-        known_as: "PostgreSQL and MySQL as they come, MongoDB with `w: 1`, without failover",
+        known_as: "PostgreSQL and MySQL by default, MongoDB with `w: 1`, without failover",
         cluster: r#"acknowledgement = "asynchronous""#,
         copies: Copies::None,
         down_max: followers(2),
@@ -75,7 +75,7 @@ pub static CATALOG: &[Mode] = &[
     },
     Mode {
         name: "semi-synchronous",
-        known_as: "MySQL with an endless `rpl_semi_sync_master_timeout`, PostgreSQL with `ANY 1 (…)`",
+        known_as: "MySQL with an unlimited `rpl_semi_sync_master_timeout`, PostgreSQL with `ANY 1 (…)`",
         cluster: r#"acknowledgement = { wait = "any", count = 1 }"#,
         down_max: followers(1),
         beyond: &[NO_DISK],
@@ -125,7 +125,7 @@ reads = "lease""#,
     },
     Mode {
         name: "majority-elections-with-fencing",
-        known_as: "HDFS's name nodes, whose journal refuses the epochs of past ones",
+        known_as: "HDFS's name nodes, whose journal rejects old epochs",
         service: r#"kind = "outside-store"
 fencing = true"#,
         ..MAJORITY_ELECTIONS
@@ -147,7 +147,7 @@ choose = "furthest""#,
     },
     Mode {
         name: "chain",
-        known_as: "CRAQ, Meta's Delta; Azure Storage's streams are kept so",
+        known_as: "CRAQ, Meta's Delta, Azure Storage's streams",
         protocol: "chain",
         cluster: r#"reads = "anywhere""#,
         service: r#"kind = "master"

@@ -106,7 +106,10 @@ fn clients_add_to_numbers_sets_and_lists_where_the_protocol_can() {
         bench.prints(&format!("check parts.jsonl --model {model}"));
         bench.put("chain.toml", &text.replace("\"echo\"", "\"single-leader\""));
         let told = bench.refuses("run chain.toml");
-        assert!(told.contains("a leader's log holds whole values"), "{told}");
+        assert!(
+            told.contains("this protocol stores only whole values"),
+            "{told}"
+        );
     }
 }
 

@@ -81,7 +81,7 @@ fn read_factor(item: &Value<'_>, settings: &Settings, members: &Members<'_, '_>)
     let available = settings.sites.iter().filter(|it| site.is_none_or(|site| site == **it)).count();
     if copies as usize > available && available > 0 {
         let place = if site.is_some() { "site" } else { "cluster" };
-        value.wrong(&format!("is {copies}, which is more than the {place} has replicas"), |problem| {
+        value.wrong(&format!("is {copies}, which exceeds the number of replicas in the {place}"), |problem| {
             problem.expected(format!("at most {available}"))
         });
     }
@@ -109,7 +109,7 @@ fn read_commands(value: &Value<'_>, what: &'static str, members: &Members<'_, '_
     let example = "tables, such as `{ at = \"1s\", replica = \"replica-1\" }`";
     let read = |item: Value<'_>| {
         let table = item.table(what)?;
-        let at = table.required("at", "when, such as \"1s\"");
+        let at = table.required("at", "a time, such as \"1s\"");
         let at = at.and_then(|value| read_moment(&value, members.duration));
         let node = table.optional("replica").and_then(|value| members.names.replica(&value));
         table.finish();

@@ -11,7 +11,7 @@ use crate::file::model::Scenario;
 use crate::history::Function;
 
 pub(super) fn add(settings: &Settings, extensions: &Extensions, scenario: &Scenario, unused: &mut UnusedSettings) {
-    unused.add_at_replicas(scenario, "maintenance", "leaderless replicas run no background work of their engine");
+    unused.add_at_replicas(scenario, "maintenance", "leaderless replicas do not run their engine's background work");
     let mut add = |applies: bool, names: &[&'static str], reason| {
         names.iter().filter(|_| applies).for_each(|name| unused.add(name, reason));
     };

@@ -78,13 +78,13 @@ impl Family for Settings {
             Ability::DataTypes | Ability::CompareAndSet | Ability::Numbers => None,
             Ability::Levels => Some("one leader answers"),
             Ability::Routing | Ability::Guards => {
-                Some("`reads_at` and `writes_at` say whom clients ask")
+                Some("`reads_at` and `writes_at` select the replicas that clients ask")
             }
             Ability::Partitions => Some("every leader has all keys"),
-            Ability::Upstreams => Some("`topology` says who sends changes to whom"),
+            Ability::Upstreams => Some("`topology` decides where changes are sent"),
             Ability::MayLead => Some("the first replica of each site leads"),
-            Ability::LateApply => Some("replicas apply changes at once"),
-            Ability::LongReads => Some("replicas answer reads at once"),
+            Ability::LateApply => Some("replicas apply changes immediately"),
+            Ability::LongReads => Some("replicas answer reads immediately"),
             Ability::Statements => Some("there are no tables"),
         }
     }
@@ -168,7 +168,7 @@ impl Family for Settings {
         if let Some(value) = table.optional("links") {
             match self.topology {
                 Shape::Links => self.links = leaders.read_links(&value),
-                _ => value.out_of_place("only the topology \"links\" needs them"),
+                _ => value.out_of_place("it applies only with `topology = \"links\"`"),
             }
         }
         if let Some(value) = table.optional("rewire") {
@@ -177,13 +177,13 @@ impl Family for Settings {
         if let Some(value) = table.optional("handler") {
             match self.conflicts {
                 Conflicts::Handler => self.handler = read_handler(&value).unwrap_or_default(),
-                _ => value.out_of_place("it is called with conflicts \"handler\" alone"),
+                _ => value.out_of_place("it applies only with `conflicts = \"handler\"`"),
             }
         }
         if let Some(value) = table.optional("homes") {
             match self.writes_at {
                 WritesAt::Home => self.homes = leaders.read_homes(&value),
-                WritesAt::Nearest => value.out_of_place("only writes_at \"home\" looks at them"),
+                WritesAt::Nearest => value.out_of_place("it applies only with `writes_at = \"home\"`"),
             }
         }
     }
@@ -298,7 +298,7 @@ impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
         let (a, b) = (self.read(one), self.read(other));
         let (a, b) = (a?, b?);
         if a == b {
-            other.wrong("names the same leader twice", |problem| problem.expected("another one"));
+            other.wrong("names the same leader twice", |problem| problem.expected("two different leaders"));
             return None;
         }
         Some((a, b))
@@ -339,7 +339,7 @@ impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
         let items = value.items(example, ITEMS_MAX).unwrap_or_default();
         let read = |item: Value<'_>| {
             let table = item.table("the home of keys")?;
-            let keys = table.required("keys", "what the keys begin with");
+            let keys = table.required("keys", "a key prefix");
             let keys = keys.and_then(|it| it.text(TEXT_MAX).map(str::to_owned));
             let leader = table.required("leader", "the name of a leader");
             let leader = leader.and_then(|it| self.read(&it));
@@ -361,7 +361,7 @@ fn read_handler(value: &Value<'_>) -> Option<Handler> {
         Ok(handler) => Some(handler),
         Err(error) => {
             value.wrong(&format!("is not an expression: {error}"), |problem| {
-                problem.expected("one such as \"max(values)\" or \"join(values, ', ')\"")
+                problem.expected("an expression such as \"max(values)\" or \"join(values, ', ')\"")
             });
             None
         }

@@ -84,7 +84,7 @@ fn read_word(value: &Value<'_>, followers: Vec<NodeId>) -> Option<Wait> {
         WaitKind::All => Some(Wait::All),
         WaitKind::Majority => Some(Wait::Majority),
         _ if followers.is_empty() => {
-            value.wrong("waits for followers, and there are none", |problem| {
+            value.wrong("waits for followers, but there are none", |problem| {
                 problem.expected("`asynchronous`, or a second replica")
             });
             None
@@ -106,8 +106,8 @@ fn read_wait(
     let kind = kind?.one_of(WAITS)?;
     if let WaitKind::All | WaitKind::Majority = kind {
         let (wait, why) = match kind {
-            WaitKind::All => (Wait::All, "all followers are waited for"),
-            _ => (Wait::Majority, "a majority of all replicas is waited for"),
+            WaitKind::All => (Wait::All, "the leader waits for all followers"),
+            _ => (Wait::Majority, "the leader waits for a majority of all replicas"),
         };
         for stray in [count, of].into_iter().flatten() {
             stray.out_of_place(why);
@@ -163,7 +163,7 @@ fn read_list(
         of.push(id);
     }
     if of.is_empty() {
-        value.wrong("holds nothing", |problem| {
+        value.wrong("is empty", |problem| {
             problem.expected("at least one follower")
         });
         return None;

@@ -29,9 +29,9 @@ pub(super) fn standard() -> Settings {
 impl Family for Settings {
     fn refuses(&self, ability: Ability) -> Option<&'static str> {
         match ability {
-            Ability::Statements => Some("keys have no tables"),
-            Ability::DataTypes => Some("a leader's log holds whole values"),
-            Ability::CompareAndSet => Some("a leader takes writes as they are"),
+            Ability::Statements => Some("this protocol has no tables"),
+            Ability::DataTypes => Some("this protocol stores only whole values"),
+            Ability::CompareAndSet => Some("this protocol has no conditional writes"),
             Ability::Levels => Some("one replica answers"),
             Ability::Routing
             | Ability::Guards
@@ -82,7 +82,7 @@ impl Family for Settings {
         let first = first.copied().unwrap_or_default();
         self.leader = match table.optional("leader") {
             Some(value) if !partitions.is_empty() => {
-                value.out_of_place("the first replica of each [[partition]] leads there");
+                value.out_of_place("each [[partition]] is led by its first replica");
                 first
             }
             _ => members.read_leader(table, first),
@@ -98,8 +98,8 @@ impl Family for Settings {
             && let Some(read) = acknowledgement::read(&value, self.leader, &self.upstreams, names)
         {
             if !partitions.is_empty() && matches!(read.wait, Wait::Any(..) | Wait::First(..)) {
-                value.wrong("waits for certain followers", |problem| {
-                    problem.expected("`all` or `majority`: each partition has followers of its own")
+                value.wrong("waits for specific followers", |problem| {
+                    problem.expected("`all` or `majority`, because each partition has its own followers")
                 });
             }
             self.acknowledgement = read;
@@ -107,7 +107,7 @@ impl Family for Settings {
         if let Some(value) = table.optional("reads").filter(|_| !self.elects())
             && self.reads != Reads::Local
         {
-            value.wrong("is about a leader that another may replace", |problem| {
+            value.wrong("applies only to an elected leader", |problem| {
                 problem.expected("`local`, or an `election`")
             });
         }
@@ -217,8 +217,8 @@ fn read_election(value: &Value<'_>, settings: &mut Settings) {
         return;
     };
     if timeout <= settings.heartbeat {
-        value.wrong("is no longer than a heartbeat", |problem| {
-            problem.expected("several heartbeats, or each silence calls an election")
+        value.wrong("is not longer than a heartbeat", |problem| {
+            problem.expected("several heartbeats, so that one late heartbeat does not start an election")
         });
         return;
     }
@@ -245,10 +245,10 @@ fn check_first_leaders(members: &Members<'_, '_>, leader: NodeId) {
     let never_lead = members.places.never_lead.iter();
     for (id, value) in never_lead.filter(|(id, _)| leads_first(id)) {
         let name = quoted(&members.replicas[id.index()].name);
-        value.wrong(&format!("is false, and {name} leads first"), |problem| {
+        value.wrong(&format!("is false, but {name} is the initial leader"), |problem| {
             problem.expected(match partitions.is_empty() {
                 true => "another `leader` in [cluster]",
-                false => "another replica in the first place of its [[partition]]",
+                false => "another replica listed first in its [[partition]]",
             })
         });
     }
@@ -261,7 +261,7 @@ fn check_apply(cluster: &Table<'_>, settings: &Settings, applies: impl IntoItera
     if settings.elects() && !applies.into_iter().all(can_lead) {
         cluster.report(
             |problem| problem.expected("no `election`, or no `delay` and no `order = \"done\"`"),
-            "a replica that may be elected applies late on purpose, or with gaps",
+            "a replica that can be elected applies entries with a delay or out of order",
         );
     }
 }

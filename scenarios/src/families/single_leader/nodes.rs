@@ -84,15 +84,15 @@ fn waits_for(acknowledgement: &Acknowledgement, names: &[String]) -> String {
         Wait::All => "all followers".to_owned(),
     };
     let level = match acknowledgement.level {
-        Level::Received => ", until they have received it",
-        Level::Written => ", until they have written it",
+        Level::Received => " to receive the write",
+        Level::Written => " to log the write",
         Level::Durable => "",
-        Level::Applied => ", until they have applied it",
+        Level::Applied => " to apply the write",
     };
     let patience = acknowledgement
         .fall_back_after
         .map_or_else(String::new, |patience| {
-            format!(", and after {patience} for nobody")
+            format!(", for at most {patience}")
         });
     format!("waits for {whom}{level}{patience}")
 }

@@ -17,16 +17,16 @@ pub(super) fn read(
     let mut upstreams: Vec<Upstream> = Vec::new();
     for (follower, value) in fields {
         if !is_one_group {
-            value.out_of_place("it goes with one leader for all replicas, which never changes");
+            value.out_of_place("it requires a single leader that never changes");
         } else if *follower == leader {
-            value.out_of_place("the leader follows nobody");
+            value.out_of_place("the leader has no upstream");
         } else if let Some(upstream) = read_one(*follower, value, names)
             && upstream.upstream != leader
         {
             upstreams.push(upstream);
             if is_ring(&upstreams, *follower) {
                 value.wrong(
-                    "makes a ring, in which nobody follows the leader",
+                    "forms a cycle that does not reach the leader",
                     |problem| problem.expected("a follower that gets the log from elsewhere"),
                 );
                 upstreams.pop();
@@ -47,7 +47,7 @@ fn read_one(follower: NodeId, value: &Value<'_>, names: &Names) -> Option<Upstre
         });
     }
     let table = value.table("an upstream")?;
-    let upstream = table.required("node", "the replica that is followed");
+    let upstream = table.required("node", "the replica to follow");
     let upstream = upstream.and_then(|value| names.replica(&value));
     let leave_after = table.or("leave_after", None, |value| {
         value.positive_duration().map(Some)
@@ -80,6 +80,6 @@ pub(super) fn refuse_to_wait(value: &Value<'_>) {
     let name = quoted(value.name().unwrap_or_default());
     value.wrong(
         &format!("names {name}, which follows another follower"),
-        |problem| problem.expected("a follower of the leader: nobody waits for others"),
+        |problem| problem.expected("a direct follower, because the leader can wait only for those"),
     );
 }

@@ -22,16 +22,16 @@ fn changes_of_the_members_that_make_no_sense_are_told_in_their_place() {
         ("[{ at = \"1s\" }]", "lacks the field `join`"),
         (
             "[{ at = \"1s\", join = \"replica-4\", leave = \"replica-1\" }]",
-            "one replica joins or leaves",
+            "one replica join or leave",
         ),
         (
             "[{ at = \"1s\", leave = \"replica-4\" }, { at = \"1s\", leave = \"replica-4\" }]",
-            "names a replica that has left by then",
+            "names a replica that has already left at that time",
         ),
         (
             "[{ at = \"1s\", join = \"replica-1\" }, { at = \"1s\", join = \"replica-2\" }, \
               { at = \"1s\", join = \"replica-3\" }, { at = \"1s\", join = \"replica-4\" }]",
-            "leaves nobody on the ring for a while",
+            "leaves the ring empty",
         ),
     ] {
         let told = told(&text.replace(changes, wrong));

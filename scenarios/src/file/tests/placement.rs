@@ -89,7 +89,7 @@ fn partitions_out_of_order_and_of_one_name() {
 fn partitions_and_one_leader() {
     let text = format!("{SMALL}{BOTH}");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:8:1: error: `leader` has no place here: the first replica of each [[partition]] leads there
+    small.toml:8:1: error: `leader` has no place here: each [[partition]] is led by its first replica
       |
     8 | leader = "l"
       | ^^^^^^
@@ -102,9 +102,9 @@ fn partitions_and_a_leader_that_waits_for_certain_followers() {
     let waits = "protocol = \"single-leader\"\nacknowledgement = { wait = \"any\" }";
     let text = text.replace("protocol = \"single-leader\"", waits);
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:7:19: error: `acknowledgement` waits for certain followers
+    small.toml:7:19: error: `acknowledgement` waits for specific followers
       |
     7 | acknowledgement = { wait = "any" }
-      |                   ^^^^^^^^^^^^^^^^ expected `all` or `majority`: each partition has followers of its own
+      |                   ^^^^^^^^^^^^^^^^ expected `all` or `majority`, because each partition has its own followers
     "#);
 }

@@ -154,7 +154,7 @@ fn a_ring_of_followers() {
     let text = with("", "upstream = \"f1\"")
         .replace("name = \"f1\"\n", "name = \"f1\"\nupstream = \"f2\"\n");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:23:12: error: `upstream` makes a ring, in which nobody follows the leader
+    small.toml:23:12: error: `upstream` forms a cycle that does not reach the leader
        |
     23 | upstream = "f1"
        |            ^^^^ expected a follower that gets the log from elsewhere
@@ -169,7 +169,7 @@ fn waiting_for_who_follows_another() {
     small.toml:9:41: error: `of` names `f2`, which follows another follower
       |
     9 | acknowledgement = { wait = "any", of = ["f2"] }
-      |                                         ^^^^ expected a follower of the leader: nobody waits for others
+      |                                         ^^^^ expected a direct follower, because the leader can wait only for those
     "#);
 }
 
@@ -178,7 +178,7 @@ fn an_upstream_where_the_leader_is_elected() {
     let line = "election = { timeout = \"500ms\" }";
     let text = with(line, "upstream = \"f1\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:22:1: error: `upstream` has no place here: it goes with one leader for all replicas, which never changes
+    small.toml:22:1: error: `upstream` has no place here: it requires a single leader that never changes
        |
     22 | upstream = "f1"
        | ^^^^^^^^

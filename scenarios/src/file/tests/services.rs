@@ -66,7 +66,7 @@ fn a_service_of_an_unknown_kind() {
 fn an_arbiter_that_is_wrong() {
     for (old, new, said) in [
         ("timeout = \"500ms\"\n", "", "`timeout`"),
-        ("500ms", "50ms", "`timeout` is no longer than a heartbeat"),
+        ("500ms", "50ms", "`timeout` is not longer than a heartbeat"),
         (
             "name = \"arbiter\"",
             "name = \"l\"",
@@ -86,7 +86,7 @@ fn an_arbiter_that_is_wrong() {
         (
             "500ms\"",
             "500ms\"\nlag_max = \"50ms\"",
-            "`lag_max` is no longer than a heartbeat",
+            "`lag_max` is not longer than a heartbeat",
         ),
     ] {
         assert_eq!(ARBITER.matches(old).count(), 1, "{old}");
@@ -99,14 +99,14 @@ fn an_arbiter_that_is_wrong() {
 fn two_who_decide_who_leads() {
     let second = ARBITER.replace("name = \"arbiter\"", "name = \"other\"");
     let two = told(&with_service(&format!("{ARBITER}\n{second}")));
-    assert!(two.contains("`kind` is the second arbiter"), "{two}");
+    assert!(two.contains("`kind` declares a second arbiter"), "{two}");
     let elected = with_service(ARBITER).replace(
         "leader = \"l\"",
         "leader = \"l\"\nelection = { timeout = \"500ms\" }",
     );
     let both = told(&elected);
     assert!(
-        both.contains("`kind` decides who leads, and so do the replicas"),
+        both.contains("`kind` declares an arbiter, but the replicas elect their leader"),
         "{both}"
     );
 }
@@ -116,7 +116,7 @@ fn tokens_that_are_shared_without_a_store() {
     let shared = "routing = { strategy = \"token\", shared = true }";
     let text = small_with("routing = \"any-follower\"", shared);
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:1:1: error: clients share their tokens, and nothing keeps them
+    small.toml:1:1: error: clients share their tokens, but there is no token store
       |
     1 | schema = 1
       | ^ expected a [[service]] of the kind `token-store`
@@ -167,14 +167,17 @@ fn an_outside_store_is_asked_by_steps_and_is_the_only_one() {
     assert_eq!(read(&written), scenario, "{written}");
     let second = CACHE.replace("cache", "index");
     let two = told(&with_service(&format!("{CACHE}\n{second}")));
-    assert!(two.contains("`kind` is the second outside store"), "{two}");
+    assert!(
+        two.contains("`kind` declares a second outside store"),
+        "{two}"
+    );
     let cut = with_service(CACHE).replace(
         "leader = \"l\"",
         "leader = \"l\"\nretention = { keep = \"entries\", count = 5 }",
     );
     let cut = told(&cut);
     assert!(
-        cut.contains("`kind` may need any entry of the log"),
+        cut.contains("`kind` declares an outside store, which may need any entry of the log"),
         "{cut}"
     );
 }
@@ -213,7 +216,7 @@ fn who_leads_first_may_lead() {
     );
     let text = text.replace("leader = \"l\"\n", "");
     let told = told(&text);
-    let why = "`may_lead` is false, and `f1` leads first";
+    let why = "`may_lead` is false, but `f1` is the initial leader";
     assert!(told.contains(why), "{told}");
 }
 

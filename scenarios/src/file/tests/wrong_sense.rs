@@ -488,7 +488,7 @@ fn an_acknowledgement_that_waits_for_the_leader() {
 fn reads_of_a_leader_that_is_sure_to_lead() {
     let text = small_with("[cluster]", "[cluster]\nreads = \"quorum\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:6:9: error: `reads` is about a leader that another may replace
+    small.toml:6:9: error: `reads` applies only to an elected leader
       |
     6 | reads = "quorum"
       |         ^^^^^^^^ expected `local`, or an `election`
@@ -508,7 +508,7 @@ fn an_acknowledgement_that_waits_for_one_twice() {
 #[test]
 fn an_acknowledgement_of_all_with_a_count() {
     insta::assert_snapshot!(acknowledging("{ wait = \"all\", count = 1 }"), @r#"
-    small.toml:9:35: error: `count` has no place here: all followers are waited for
+    small.toml:9:35: error: `count` has no place here: the leader waits for all followers
       |
     9 | acknowledgement = { wait = "all", count = 1 }
       |                                   ^^^^^
@@ -520,7 +520,7 @@ fn an_acknowledgement_in_a_word_without_followers() {
     let text = "schema = 1\ntitle = \"t\"\nduration = \"1s\"\n\n[cluster]\nprotocol = \"single-leader\"\n\
                 replicas = 1\nacknowledgement = \"any\"\n";
     insta::assert_snapshot!(told(text), @r#"
-    small.toml:8:19: error: `acknowledgement` waits for followers, and there are none
+    small.toml:8:19: error: `acknowledgement` waits for followers, but there are none
       |
     8 | acknowledgement = "any"
       |                   ^^^^^ expected `asynchronous`, or a second replica

@@ -7,7 +7,7 @@ use super::Draw::Disk;
 use super::{millis, share};
 
 kinds! {
-    "disk-crash-state": "which legal state a crash leaves, if one comes meanwhile",
+    "disk-crash-state": "which legal state a crash leaves, if one occurs during the fault",
         Disk(|_| DiskFaultKind::Crashes(CrashPolicy::Drawn));
     "bit-rot": "from 1 to 16 bits, in any file",
         Disk(|stream| DiskFaultKind::BitRot { bits: by_magnitude(stream, 1, 16) as u32, offset: None });
@@ -27,7 +27,7 @@ kinds! {
         Disk(|stream| DiskFaultKind::SyncErrors(chance(stream)));
     "lying-sync": "from 1 to 50 % of syncs",
         Disk(|stream| DiskFaultKind::LyingSyncs(chance(stream)));
-    "disk-full": "from nothing to 64 KiB that is left",
+    "disk-full": "from 0 to 64 KiB of free space",
         Disk(|stream| DiskFaultKind::Full { free_bytes: by_magnitude(stream, 0, 64 << 10) });
     "slow-disk": "from 2 to 100 times as long",
         Disk(|stream| slow(stream, SlowOperations::All));

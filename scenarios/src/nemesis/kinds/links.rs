@@ -13,9 +13,9 @@ kinds! {
         Several(partition);
     "delay": "from 1 to 500 ms more",
         Link(|link, stream| Fault::Delay { link, extra: millis(stream, 1, 500) });
-    "loss": "from 1 to 50 % of what is sent",
+    "loss": "from 1 to 50 % of transmissions",
         Link(|link, stream| Fault::Loss { link, per_million: share(stream) });
-    "jitter": "from 1 to 500 ms more at the most, drawn for each message",
+    "jitter": "a maximum of 1 to 500 ms, below which each message draws its delay",
         Link(|link, stream| {
             let extra = Distribution::uniform(Span::ZERO, millis(stream, 1, 500));
             Fault::Jitter { link, extra: extra.expect("it is short enough") }
@@ -24,7 +24,7 @@ kinds! {
         Link(|link, stream| Fault::Duplicate { link, per_million: share(stream) });
     "reorder": "from 1 to 50 % of messages, held back by 1 to 500 ms",
         Link(|link, stream| Fault::Reorder { link, per_million: share(stream), by: millis(stream, 1, 500) });
-    "corrupt": "from 1 to 50 % of what is sent",
+    "corrupt": "from 1 to 50 % of transmissions",
         Link(|link, stream| Fault::Corrupt { link, per_million: share(stream) });
     "rate-limit": "from 1 KiB to 1 MiB a second, with a queue of 64 KiB",
         Link(|link, stream| {
@@ -37,7 +37,7 @@ kinds! {
         });
     "partition-shape": "the shape, the order of the nodes, and whether messages are lost or held",
         Several(partition_shape);
-    "unreachable": "for each node whom it does not reach, at even chances, and whether messages are lost or held",
+    "unreachable": "which nodes each node cannot reach, with a probability of 50 % each, and whether messages are lost or held",
         Several(unreachable);
 }
 

@@ -14,15 +14,15 @@ kinds! {
         });
     "pause": "nothing else",
         Node(|node, _| Fault::Pause { node });
-    "crash-after-send": "after which message it sends, from the 1st to the 50th",
+    "crash-after-send": "which sent message triggers the crash, from the 1st to the 50th",
         Replica(|node, stream| {
             Fault::CrashAfterSend { node, message: None, number: by_magnitude(stream, 1, 50) as u32 }
         });
-    "crash-after-note": "after which note it makes, from the 1st to the 50th",
+    "crash-after-note": "which note triggers the crash, from the 1st to the 50th",
         Replica(|node, stream| {
             Fault::CrashAfterNote { node, note: None, number: by_magnitude(stream, 1, 50) as u32 }
         });
-    "site-down": "which replicas stand in one place: a part of them, at even chances",
+    "site-down": "which replicas crash together, with a probability of 50 % each",
         Several(|ground, stream| {
             let replicas = ground.replicas.iter().copied();
             let nodes: Vec<_> = replicas.filter(|_| stream.below(2) == 0).collect();
