@@ -98,7 +98,7 @@ impl MixedTypes {
     fn tell(&self, case: &Case<'_>) -> String {
         let name = |value: &Value| match value {
             Value::Int(_) => format!("the number {value}"),
-            Value::Text(_) => format!("the text {}", quote_or_nothing(Some(value))),
+            Value::Text(_) => format!("the string {}", quote_or_nothing(Some(value))),
             _ => format!("the boolean {value}"),
         };
         format!(

@@ -153,7 +153,7 @@ pub fn refusal(case: &Case<'_>, unsupported: &Unsupported, line: Option<&str>) -
     };
     let model = case.setting.model.entry();
     let help = format!(
-        "the model is {}, which knows {}; `--model` chooses another one",
+        "the model is {}, which supports {}; `--model` selects another one",
         model.name,
         model.functions.join(", ")
     );

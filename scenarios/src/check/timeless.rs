@@ -70,7 +70,7 @@ fn undecided(judge: Judge, terms: Terms) -> Standing {
         false => "the",
     };
     let reason = format!(
-        "{bound} history has no timestamps, so durations are unknown; without them it is judged by {} alone",
+        "{bound} history has no timestamps, so durations are unknown; it can be checked only by {}",
         others.join(" and ")
     );
     Standing {

@@ -108,10 +108,10 @@ pub enum DesignError {
     #[error(transparent)]
     Wrong(#[from] ScenarioErrors),
     /// Too many of them.
-    #[error("these settings make {0} designs, and at most {DESIGNS_MAX} are compared")]
+    #[error("these settings make {0} designs, but the limit is {DESIGNS_MAX}")]
     TooMany(usize),
     /// One value was wanted.
-    #[error("{0} has {1} values, and a file can hold one")]
+    #[error("{0} has {1} values, but a file can hold only one")]
     Several(String, usize),
     /// Two are one.
     #[error("{0} and {1} are the same scenario: {2}")]

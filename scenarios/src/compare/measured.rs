@@ -135,7 +135,7 @@ pub struct Ran {
 pub fn run(name: &str, design: &Design, seed: u64) -> Ran {
     // A panic of a program in the world ends its run; one of Seedbed itself is told in the same way.
     let ran = catch_unwind(AssertUnwindSafe(|| run_unguarded(name, design, seed)));
-    ran.unwrap_or_else(|_| broken_off("Seedbed has a bug; it panicked".to_owned()))
+    ran.unwrap_or_else(|_| broken_off("Seedbed has a bug and panicked".to_owned()))
 }
 
 fn run_unguarded(name: &str, design: &Design, seed: u64) -> Ran {

@@ -236,7 +236,7 @@ impl Comparison {
                 let whole = self.seeds.count() - design.broke_off;
                 if (1..whole).contains(&report.runs) {
                     warnings.push(format!(
-                        "{}: {} has it at {} of {whole} seeds only",
+                        "{}: design {} has a value at only {} of {whole} seeds",
                         measure.title, design.letter, report.runs
                     ));
                 }

@@ -92,7 +92,7 @@ fn several_settings_make_every_combination_and_one_value_is_held_against_the_fil
     );
     assert_eq!(
         made("heartbeat=20ms").expect("designs"),
-        ["the file as it is", "cluster.heartbeat = \"20ms\""]
+        ["the unchanged file", "cluster.heartbeat = \"20ms\""]
     );
 }
 
@@ -101,7 +101,7 @@ fn what_can_not_be_compared_is_refused_in_words() {
     for (settings, why) in [
         (
             "heartbeat=1ms,2ms,3ms,4ms inbox=1,2,3,4",
-            "make 16 designs, and at most 12",
+            "make 16 designs, but the limit is 12",
         ),
         (
             "heartbeat=50ms",

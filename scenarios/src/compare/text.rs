@@ -148,7 +148,7 @@ fn broken(title: &str) -> Vec<String> {
 
 /// What somebody remembers who has to choose.
 fn in_short(out: &mut String, comparison: &Comparison) {
-    section(out, "In short, beside A");
+    section(out, "Summary, compared with A");
     for (index, it) in comparison.designs.iter().enumerate().skip(1) {
         let mut first = format!("{}  ", it.letter);
         for (wanted, word) in [(Finding::Better, "better: "), (Finding::Worse, "worse:  ")] {

@@ -90,7 +90,7 @@ pub(crate) fn finding(finding: Finding) -> &'static str {
 pub(crate) fn design(settings: &[Chosen]) -> String {
     let settings: Vec<String> = settings.iter().map(Chosen::to_string).collect();
     match settings.is_empty() {
-        true => "the file as it is".to_owned(),
+        true => "the unchanged file".to_owned(),
         false => settings.join(", "),
     }
 }

@@ -67,7 +67,7 @@ pub enum DrawError {
         to: Instant,
     },
     /// The run is over by then.
-    #[error("the window begins at {from}, and the run is over at {ended_at}")]
+    #[error("the window begins at {from}, but the run ends at {ended_at}")]
     AfterTheEnd {
         /// It would begin here.
         from: Instant,
@@ -75,7 +75,7 @@ pub enum DrawError {
         ended_at: Instant,
     },
     /// There are not so many anomalies.
-    #[error("anomaly {wanted} is asked for, and {} in this run", count_of(*.found, "anomaly", "anomalies"))]
+    #[error("anomaly {wanted} was requested, but {} in this run", count_of(*.found, "anomaly", "anomalies"))]
     NoSuchAnomaly {
         /// Which one was asked for.
         wanted: usize,
@@ -83,7 +83,7 @@ pub enum DrawError {
         found: usize,
     },
     /// There are not so many faults.
-    #[error("fault {wanted} is asked for, and {} in this run", count_of(*.found, "fault", "faults"))]
+    #[error("fault {wanted} was requested, but {} in this run", count_of(*.found, "fault", "faults"))]
     NoSuchFault {
         /// Which one was asked for.
         wanted: usize,

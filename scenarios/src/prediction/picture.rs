@@ -115,7 +115,7 @@ impl Report {
                 "Stale reads of {} replicas, predicted and simulated",
                 self.inputs.quorums.n()
             ),
-            words: "Reads that miss the latest acknowledged write, by how long after it they begin",
+            words: "Reads that miss the latest acknowledged write, by time since that write",
             axis: axis.name,
             lines: vec!["predicted", "simulated"],
             panels: panels.collect(),
@@ -141,7 +141,7 @@ fn one(it: &Prediction, measured: Option<&Measurement>, theme: Theme) -> String 
     let (n, r, w) = (it.quorum.n(), it.quorum.r(), it.quorum.w());
     let charts = Charts {
         title: &format!("Stale reads: n = {n}, r = {r}, w = {w}"),
-        words: "Reads that miss the latest acknowledged write, by how long after it they begin",
+        words: "Reads that miss the latest acknowledged write, by time since that write",
         axis: axis.name,
         lines: names,
         panels: vec![Panel {
@@ -182,8 +182,7 @@ fn all(predictions: &[Prediction], theme: Theme) -> String {
     });
     let charts = Charts {
         title: &format!("Stale reads of {n} replicas, where a read waits for r and a write for w"),
-        words: "Reads that miss the latest acknowledged write, by how long after it they \
-                begin; where r and w have no line, there are fewer",
+        words: "Reads that miss the latest acknowledged write, by time since that write; combinations of r and w without a line have fewer",
         axis: axis.name,
         lines: names.iter().map(String::as_str).collect(),
         panels: panels.collect(),

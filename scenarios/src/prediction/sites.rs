@@ -17,7 +17,7 @@ pub struct Sites {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum SitesError {
     /// A site is empty, or there are others than there are replicas.
-    #[error("the sites have {got} replicas, expected {n}, and one at least in each")]
+    #[error("the sites have {got} replicas, expected {n} with at least one in each site")]
     Replicas {
         /// How many they have.
         got: usize,

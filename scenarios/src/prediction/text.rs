@@ -205,7 +205,7 @@ fn all(out: &mut String, predictions: &[Prediction]) {
     head(
         out,
         &format!(
-            "{}: how many a read (r) and a write (w) wait for",
+            "{}: a read waits for r of them, and a write for w",
             plural(n as u64, "replica")
         ),
     );

@@ -132,9 +132,9 @@ impl ChangedRun {
 
     pub(super) fn conclusion(&self) -> &'static str {
         if self.succeeded() {
-            "With this change, every guarantee that is expected to hold does (exit status 0)."
+            "With this change, every expected guarantee holds (exit status 0)."
         } else {
-            "With this change, a guarantee is violated unexpectedly or can't be judged (exit status 1)."
+            "With this change, a guarantee is violated unexpectedly or can't be checked (exit status 1)."
         }
     }
 }

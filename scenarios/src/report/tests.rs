@@ -422,7 +422,7 @@ fn one_anomaly_has_one_story_and_two_have_two() {
 fn the_short_report_shows_a_table_only_for_a_reason() {
     let tables = |report: &Report| {
         let text = report.to_short_text(100);
-        ["Latency of", "Follower lag", "Storage, since"].map(|title| text.contains(title))
+        ["Latency of", "Worst follower lag", "Storage, since"].map(|title| text.contains(title))
     };
     let mut report = Report::new(facts());
     assert_eq!(tables(&report), [false, true, true]);
@@ -457,7 +457,7 @@ fn every_width_is_respected_and_no_word_is_lost() {
 #[test]
 fn a_part_is_found_even_if_its_title_is_wrapped() {
     let report = Report::new(facts());
-    let title = "Latency of acknowledged operations, from when they were meant to begin";
+    let title = "Latency of acknowledged operations, measured from when they were due";
     let part = report.part_text(title, 50).expect("the part");
     assert!(
         part.starts_with("Latency of") && part.ends_with("0.800 ms\n"),

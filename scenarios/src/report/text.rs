@@ -142,7 +142,7 @@ fn nemeses(out: &mut Page, report: &Report) {
     if report.nemeses.is_empty() {
         return;
     }
-    out.section("Nemeses, as this seed drew them");
+    out.section("Nemeses at this seed");
     let names = report.nemeses.iter().map(|it| width(&it.name)).max();
     for nemesis in &report.nemeses {
         let name = pad(&nemesis.name, names.unwrap_or(0));
@@ -236,7 +236,7 @@ pub(super) fn latencies(out: &mut Page, report: &Report) {
     if report.latencies.is_empty() {
         return;
     }
-    out.section("Latency of acknowledged operations, from when they were meant to begin");
+    out.section("Latency of acknowledged operations, measured from when they were due");
     // The row of the only load that performs a function would repeat the function's row.
     let is_repetition = |latency: &Latency| {
         let same_function = report.latencies.iter().filter(|it| it.f == latency.f);
@@ -275,7 +275,7 @@ pub(super) fn lag(out: &mut Page, report: &Report) {
     if report.lag.is_empty() {
         return;
     }
-    out.section("Follower lag at its worst");
+    out.section("Worst follower lag");
     // Not every protocol reports the size of its entries.
     let has_bytes = report.lag.iter().any(|lag| lag.bytes_max > 0);
     let rows = report.lag.iter().map(|lag| {

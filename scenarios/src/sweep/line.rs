@@ -89,28 +89,28 @@ impl Header {
             kind: String,
             schema: u32,
         }
-        let no_sweep = "this is not the header of a sweep's file";
+        let no_sweep = "this is not the header of a sweep file";
         let any: Any = serde_json::from_str(text).map_err(|_| no_sweep.to_owned())?;
         if any.kind != KIND {
             return Err(no_sweep.to_owned());
         }
         if any.schema != SCHEMA {
             return Err(format!(
-                "the file has schema {}, and this program reads schema {SCHEMA}",
+                "the file has schema {}, but this program reads schema {SCHEMA}",
                 any.schema
             ));
         }
-        let header: Self =
-            serde_json::from_str(text).map_err(|error| format!("the header is wrong: {error}"))?;
+        let header: Self = serde_json::from_str(text)
+            .map_err(|error| format!("the header is invalid: {error}"))?;
         if header.seeds.from >= header.seeds.to {
             return Err(format!(
-                "the header is wrong: there is no seed in {}",
+                "the header is invalid: there is no seed in {}",
                 header.seeds
             ));
         }
         if !header.shard.is_sound() {
             return Err(format!(
-                "the header is wrong: there is no shard {}",
+                "the header is invalid: there is no shard {}",
                 header.shard
             ));
         }

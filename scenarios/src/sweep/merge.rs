@@ -61,7 +61,7 @@ pub fn plan(files: &[(String, Header)]) -> Result<Plan, Refused> {
         if own.from < next {
             let other = &files[before.expect("a file came before")].0;
             let twice = format!("{}..{}", own.from, own.to.min(next));
-            return refused(format!("seeds {twice} are in {other} already"));
+            return refused(format!("seeds {twice} are already in {other}"));
         }
         next = own.to;
         before = Some(index);
@@ -108,7 +108,7 @@ fn foreign(header: &Header, first: &Header, first_name: &str) -> Option<String> 
         let (this, that) = (&header.scenario, &first.scenario);
         return Some(match this == that {
             true => format!("this sweep used a different version of {this} than {first_name}"),
-            false => format!("this is a sweep of {this}, and {first_name} is one of {that}"),
+            false => format!("this is a sweep of {this}, but {first_name} is a sweep of {that}"),
         });
     }
     // The same text under another name or path is the same scenario.
@@ -126,7 +126,9 @@ fn foreign(header: &Header, first: &Header, first_name: &str) -> Option<String> 
         .map(|(what, this, that)| format!("{what} {this}, where {first_name} has {what} {that}"))
         .or_else(|| {
             let same = header.expectations == first.expectations;
-            (!same).then(|| format!("other expectations than {first_name}, though the same text"))
+            (!same).then(|| {
+                format!("the same scenario text as {first_name}, but different expectations")
+            })
         })
 }
 
@@ -139,7 +141,7 @@ pub fn missing(reader: &super::Reader) -> Option<String> {
             Until::All => "",
         };
         format!(
-            "the file ends here, and seeds {}..{}{until} are still to come: continue it with --resume",
+            "the file ends here, but seeds {}..{}{until} are still missing: continue it with --resume",
             reader.next_seed(),
             own.to
         )

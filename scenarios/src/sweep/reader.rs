@@ -44,7 +44,8 @@ impl Reader {
         let line = Line::from_json(text)?;
         if self.is_complete() {
             let why = match self.found_first {
-                true => "it ends at the first seed that fails, which was the one before".to_owned(),
+                true => "the sweep ends at the first failing seed, which was the previous one"
+                    .to_owned(),
                 false => format!("its seeds are {}", self.header.own_seeds()),
             };
             return Err(format!(

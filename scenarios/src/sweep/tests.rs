@@ -230,7 +230,7 @@ fn nothing_follows_the_first_failing_seed_where_that_was_enough() {
     let said = reader
         .take(&ran(5, true).line.to_json())
         .expect_err("too much");
-    assert!(said.contains("first seed that fails"), "{said}");
+    assert!(said.contains("first failing seed"), "{said}");
 }
 
 fn planned(files: &[Header]) -> Result<Vec<usize>, String> {
@@ -270,11 +270,11 @@ fn what_does_not_go_together_is_refused_by_file_and_reason() {
     let cases = [
         (
             vec![shard("1/2"), shard("2/3"), shard("3/3")],
-            "1.jsonl:1: seeds 5..7 are in 0.jsonl already",
+            "1.jsonl:1: seeds 5..7 are already in 0.jsonl",
         ),
         (
             vec![shard("1/2"), shard("2/2"), shard("2/2")],
-            "2.jsonl:1: seeds 7..13 are in 1.jsonl already",
+            "2.jsonl:1: seeds 7..13 are already in 1.jsonl",
         ),
         (
             vec![shard("1/3"), shard("3/3")],
@@ -291,7 +291,7 @@ fn what_does_not_go_together_is_refused_by_file_and_reason() {
         (vec![shard("1/12")], "(shard 2/12, 3/12, 4/12 and more)"),
         (
             vec![shard("1/2"), foreign],
-            "1.jsonl:1: this is a sweep of ddia/5-4, and 0.jsonl is one of ddia/5-3",
+            "1.jsonl:1: this is a sweep of ddia/5-4, but 0.jsonl is a sweep of ddia/5-3",
         ),
         (
             vec![shard("1/2"), edited],
@@ -321,7 +321,7 @@ fn a_file_that_breaks_off_says_what_is_still_to_come() {
     let whole = || header("1..11", Until::All, "1/1");
     let missing = |header, lines, failing| merge::missing(&reader(header, lines, failing));
     let said = missing(whole(), 4, 0).expect("six are missing");
-    assert!(said.contains("seeds 5..11 are still to come"), "{said}");
+    assert!(said.contains("seeds 5..11 are still missing"), "{said}");
     assert_eq!(missing(whole(), 10, 0), None);
     assert_eq!(missing(header("1..11", Until::First, "1/1"), 4, 4), None);
     assert!(missing(header("1..11", Until::First, "1/1"), 4, 0).is_some());

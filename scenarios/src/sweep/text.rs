@@ -225,7 +225,7 @@ fn expectations(out: &mut String, summary: &Summary) {
 fn spreads(out: &mut String, summary: &Summary) {
     section(
         out,
-        "Spread over runs: in half of them at most p50, and so on",
+        "Distribution over runs (half of them are at or below p50)",
     );
     let column = names(
         summary
@@ -308,7 +308,7 @@ fn replays(out: &mut String, summary: &Summary, program: &str) {
     if lines.is_empty() {
         return;
     }
-    section(out, "The shortest run of each kind, to paste");
+    section(out, "Commands for the shortest run of each kind");
     for (what, run) in lines {
         let events = grouped(run.events);
         line(

@@ -361,11 +361,11 @@ fn windows_that_make_no_sense_are_refused() {
     assert!(refused(between(20, 20)).contains("not after"));
     assert!(
         refused(between(5_000, 6_000))
-            .starts_with("the window begins at 5000.000 ms, and the run is over at 10")
+            .starts_with("the window begins at 5000.000 ms, but the run ends at 10")
     );
     assert_eq!(
         refused(Frame::Around(Around::Anomaly(1))),
-        "anomaly 1 is asked for, and there is no anomaly in this run"
+        "anomaly 1 was requested, but there is no anomaly in this run"
     );
     assert!(matches!(
         choose(session.as_ref(), Frame::Around(Around::Fault(0))),
@@ -378,7 +378,7 @@ fn windows_that_make_no_sense_are_refused() {
     let second = choose(crash.as_ref(), Frame::Around(Around::Fault(2))).expect_err("only one");
     assert_eq!(
         second.to_string(),
-        "fault 2 is asked for, and there is 1 fault in this run"
+        "fault 2 was requested, but there is 1 fault in this run"
     );
 }
 

@@ -288,7 +288,7 @@ impl Utf16 {
             return Ok(None);
         }
         let Some(Ok(char)) = char::decode_utf16(high.into_iter().chain([unit])).next() else {
-            return Err(self.error("here is half a character in text that is marked as"));
+            return Err(self.error("there is half a character in text that is marked as"));
         };
         if char == '\n' {
             self.line += 1;

@@ -579,7 +579,7 @@ fn windows_and_files_that_make_no_sense_are_refused_before_anything_is_drawn() {
     let told = refuses(&["--from", "30ms", "--to", "20ms", "--out", "x.svg"]);
     assert!(told.contains("not after its start at 30.000 ms"), "{told}");
     let told = refuses(&["--from", "5s"]);
-    assert!(told.contains("the run is over at 1000.930 ms"), "{told}");
+    assert!(told.contains("the run ends at 1000.930 ms"), "{told}");
     let told = refuses(&["--around", "anomaly:3"]);
     assert!(told.contains("there are 2 anomalies in this run"), "{told}");
     let told = refuses(&["--around", "fault"]);

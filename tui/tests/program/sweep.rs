@@ -290,12 +290,12 @@ fn a_file_of_another_sweep_or_one_that_is_wrong_is_not_gone_on_with() {
     refuses(
         resume,
         "not a sweep\n",
-        "s.jsonl:1: this is not the header of a sweep's file",
+        "s.jsonl:1: this is not the header of a sweep file",
     );
     refuses(
         resume,
         "my diary",
-        "s.jsonl:1: this is not the header of a sweep's file",
+        "s.jsonl:1: this is not the header of a sweep file",
     );
     refuses(
         resume,
@@ -527,11 +527,11 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
         ),
         (
             "1.jsonl 2.jsonl 3.jsonl half.jsonl",
-            "half.jsonl:1: seeds 7..9 are in 2.jsonl already",
+            "half.jsonl:1: seeds 7..9 are already in 2.jsonl",
         ),
         (
             "1.jsonl 2.jsonl 2.jsonl 3.jsonl",
-            "2.jsonl:1: seeds 5..9 are in 2.jsonl already",
+            "2.jsonl:1: seeds 5..9 are already in 2.jsonl",
         ),
         (
             "1.jsonl longer.jsonl 3.jsonl",
@@ -543,7 +543,7 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
         ),
         (
             "1.jsonl foreign.jsonl 3.jsonl",
-            "foreign.jsonl:1: this is a sweep of ddia/5-3, and 1.jsonl is one of coin.toml",
+            "foreign.jsonl:1: this is a sweep of ddia/5-3, but 1.jsonl is a sweep of coin.toml",
         ),
         (
             "1.jsonl edited.jsonl 3.jsonl",
@@ -559,7 +559,7 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
         ),
         (
             "1.jsonl short.jsonl 3.jsonl",
-            "short.jsonl:3: the file ends here, and seeds 7..9 are still to come",
+            "short.jsonl:3: the file ends here, but seeds 7..9 are still missing",
         ),
         (
             "1.jsonl garbled.jsonl 3.jsonl",
@@ -575,11 +575,11 @@ fn shards_that_do_not_go_together_are_refused_by_file_and_line_and_nothing_is_wr
         ),
         (
             "empty.jsonl",
-            "empty.jsonl:1: this is not the header of a sweep's file",
+            "empty.jsonl:1: this is not the header of a sweep file",
         ),
         (
             "coin.toml",
-            "coin.toml:1: this is not the header of a sweep's file",
+            "coin.toml:1: this is not the header of a sweep file",
         ),
         ("missing.jsonl", "can't read missing.jsonl"),
     ];

@@ -26,7 +26,7 @@ use crate::file::{Diagnostic, quoted};
 /// The longest file, in bytes: some ten million latencies.
 pub const MEASURED_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-const SHAPE: &str = "one latency a line: a number of milliseconds, or a duration such as 3.2ms";
+const SHAPE: &str = "one latency per line: a number of milliseconds, or a duration such as 3.2ms";
 /// How compressed histograms begin, in base64.
 const COMPRESSED: &str = "HISTFAAA";
 
@@ -54,7 +54,7 @@ impl LatencyFile {
 
     fn of_samples(mut spans: Vec<Span>, note: Option<String>) -> Result<Self, Problem> {
         if spans.is_empty() {
-            return Err(Problem::new(0..0, "the file holds no latency").expected(SHAPE));
+            return Err(Problem::new(0..0, "the file contains no latencies").expected(SHAPE));
         }
         spans.sort_unstable();
         Ok(Self {
@@ -160,7 +160,7 @@ fn read_list(text: &str) -> Result<LatencyFile, Problem> {
     }
     let note = unit
         .filter(|unit| has_bare_number && *unit != Unit::MILLISECONDS)
-        .map(|unit| format!("read as {}, which its heading names", unit.name));
+        .map(|unit| format!("read as {}, according to its heading", unit.name));
     LatencyFile::of_samples(spans, note)
 }
 

@@ -38,7 +38,7 @@ pub(super) fn read(text: &str, heading: Line<'_>) -> Result<LatencyFile, Problem
         };
         if !is_in_order || share > 1.0 {
             return Err(row.wrong("is out of order").expected(
-                "values and their shares that rise from row to row, from a share of 0 to 1",
+                "values and shares that increase from row to row, with shares from 0 to 1",
             ));
         }
         // Shares that differ by less than a millionth are one.
@@ -51,10 +51,10 @@ pub(super) fn read(text: &str, heading: Line<'_>) -> Result<LatencyFile, Problem
     }
     let table = Distribution::table(points).map_err(|_| {
         last.wrong("is the last row of the percentiles")
-            .expected("one more, with a share of 1")
+            .expected("a further row with a share of 1")
     })?;
     let note = match named {
-        Some(unit) => format!("read as {}, which its heading names", unit.name),
+        Some(unit) => format!("read as {}, according to its heading", unit.name),
         None => "the percentiles name no unit, and are read as milliseconds; a first line such as `# unit: us` changes that".to_owned(),
     };
     Ok(LatencyFile {

@@ -461,7 +461,7 @@ impl Told<'_> {
                 }
                 Function::Create(value) => {
                     let value = quote_or_nothing(Some(value));
-                    format!("the creation of {value} among {}", shorten(&step.key))
+                    format!("the creation of {value} in {}", shorten(&step.key))
                 }
                 Function::Delete => format!("the delete of {}", shorten(&step.key)),
                 Function::Execute(statement) => format!("{:?}", shorten(&statement.to_string())),

@@ -200,7 +200,7 @@ impl Narrative<'_> {
             ),
         );
         let reply = self.run.reply(update);
-        let mut text = format!("It was on its way for {}", elapsed(send.at, delivery.at));
+        let mut text = format!("It was in flight for {}", elapsed(send.at, delivery.at));
         if update.is_ok() && reply.event < delivery.event {
             text += &format!(
                 ", and {} was acknowledged without waiting for it",

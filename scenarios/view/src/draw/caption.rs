@@ -335,7 +335,7 @@ fn signs(scene: &Scene, kept: &Kept<'_>) -> Vec<(Sign, &'static str)> {
         (
             scene.operations.iter().any(proves),
             Sign::Proof,
-            "operation that proves it",
+            "operation in the proof",
         ),
         (
             has_part(Part::Witness),

@@ -437,7 +437,7 @@ impl Drawing<'_> {
     fn message_in_words(&self, message: &Message) -> String {
         let name = |lane: usize| self.scene.label(lane, message.left_at);
         let (about, from, to) = (message.about, name(message.from), name(message.to));
-        let left = format!("{about}, {from} to {to}, left at {}", message.left_at);
+        let left = format!("{about}, {from} to {to}, sent at {}", message.left_at);
         match message.end {
             End::Arrived { handled_at } if handled_at > message.end_at => {
                 format!(
@@ -447,7 +447,7 @@ impl Drawing<'_> {
             }
             End::Arrived { .. } => format!("{left}, arrived at {}", message.end_at),
             End::Lost(reason) => format!("{left}, lost at {}: {}", message.end_at, reason.name()),
-            End::OnItsWay => format!("{left}, on its way when the run ends"),
+            End::OnItsWay => format!("{left}, still in flight when the run ends"),
         }
     }
 

@@ -469,12 +469,12 @@ fn signs(timeline: &Timeline<'_>, shown: &Shown) -> Vec<(Sign, &'static str)> {
         (
             has("info"),
             Sign::Bar("info"),
-            "outcome unknown: what fades may still take effect",
+            "outcome unknown: a fading operation may still take effect",
         ),
         (
             timeline.fallen.is_some(),
             Sign::Proof,
-            "operation that proves it",
+            "operation in the proof",
         ),
         (!timeline.faults.is_empty(), Sign::Fault, "fault"),
     ];
