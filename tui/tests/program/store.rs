@@ -403,7 +403,7 @@ fn crash_images_of_a_real_directory_are_opened_and_a_lying_disk_is_found_out() {
     }
     let lying = ["--engine", "log", "crash", "--lying-syncs"];
     let found = text(&bench.ends(&lying, 1).stdout);
-    assert!(found.contains("is violated: "), "{found}");
+    assert!(found.contains(" failed: "), "{found}");
     assert!(bench.refuses(&["crash"]).contains("--engine"));
     bench.put("s/letter", "");
     assert!(

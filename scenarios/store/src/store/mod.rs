@@ -60,7 +60,7 @@ const SCAN_BYTES: usize = 64 << 20;
 pub enum StoreError {
     /// There is no engine of this name whose content is on the disk.
     #[error(
-        "there is no engine {} that keeps a store; there are {}{}",
+        "there is no persistent engine {}; expected one of {}{}",
         quoted(name),
         alternatives(engines()),
         near_miss(name)
@@ -70,15 +70,14 @@ pub enum StoreError {
         name: String,
     },
     /// The directory has no store, and this command makes none.
-    #[error("there is no store in this directory; `put` and `load` make one, with --engine")]
+    #[error("there is no store in this directory; `put` or `load` with --engine creates one")]
     NoStore,
     /// The engine of a new store must be named.
     #[error("a new store needs --engine, one of {}", alternatives(engines()))]
     NoEngine,
     /// The directory has the files of a store, and not the one that says so.
     #[error(
-        "this directory has the files of a store of the engine {0}, but its file STORE is missing or damaged; \
-         `--salvage` recreates it"
+        "this directory has files of the {0} engine, but its file STORE is missing or damaged; `--salvage` recreates it"
     )]
     Unmarked(EngineKind),
     /// The store's files are gone, or its making was cut short.
@@ -88,12 +87,10 @@ pub enum StoreError {
     )]
     NoFiles(EngineKind),
     /// A file that the store had when it was closed is not there.
-    #[error("the file {0:?} is gone, and the store needs it; `--salvage` keeps what is left")]
+    #[error("the store's file {0:?} is missing; `--salvage` keeps what is left")]
     Gone(String),
     /// The directory holds something else.
-    #[error(
-        "the directory holds {0:?} and no store, so it is somebody else's; choose an empty one"
-    )]
+    #[error("the directory contains {0:?} and is not a store; choose an empty one")]
     Foreign(String),
     /// What says whose directory this is can't be read by this program.
     #[error("the file {file:?} says {found:?}; this program reads {expected:?}")]
@@ -114,7 +111,7 @@ pub enum StoreError {
         asked: EngineKind,
     },
     /// There is no such workload.
-    #[error("the workload makes no sense: {0}")]
+    #[error("the workload is invalid: {0}")]
     Workload(String),
     /// The store answered wrongly: a bug in its engine.
     #[error("wrong answer for the key {key:?}: expected {expected}, found {found}")]

@@ -262,7 +262,7 @@ fn row(key: &str, value: &str, spelling: Spelling) -> Result<KeyValue, (bool, St
         let bytes = unspell(text, spelling)?;
         match bytes.len() {
             len if len > max => Err(format!(
-                "the {what} has {len} bytes, and the limit is {max}"
+                "the {what} has {len} bytes, but the limit is {max}"
             )),
             _ => Ok(Bytes::from(bytes)),
         }

@@ -40,7 +40,7 @@ const MEASURES: [Measure; 4] = [
     ("write amplification", |sample| {
         per_mille(sample.write_amplification_per_mille)
     }),
-    ("runs a read looks into", |sample| sample.runs as f64),
+    ("runs a read searches", |sample| sample.runs as f64),
     ("space amplification", |sample| {
         per_mille(sample.space_amplification_per_mille)
     }),
@@ -136,7 +136,7 @@ impl Comparison {
         table.push(row("bytes of the longest wait", &longest));
         table.push(row("most runs at once", &|it| it.runs_max.to_string()));
         table.push(row("merges", &|it| it.merges.to_string()));
-        table.push(row("tables moved as they were", &|it| it.moves.to_string()));
+        table.push(row("tables moved unchanged", &|it| it.moves.to_string()));
         table
     }
 
@@ -291,10 +291,7 @@ mod tests {
             assert!(text.contains(&format!("\n{measure}")), "{text}");
         }
         // The writes pile up for the one that never merges: its last runs are the highest of the chart.
-        let runs = text
-            .split("\nruns a read looks into, 0 to ")
-            .nth(1)
-            .unwrap();
+        let runs = text.split("\nruns a read searches, 0 to ").nth(1).unwrap();
         let never = runs.lines().find(|line| line.contains("never")).unwrap();
         assert!(never.ends_with('█') && !never.contains("█ "), "{never}");
         let svg = comparison.to_svg(Theme::Dark);

@@ -221,7 +221,7 @@ fn a_bad_line_of_json_is_told_with_its_place_and_what_was_expected() {
 fn a_bad_line_of_csv_is_told_with_its_place_and_what_was_expected() {
     let told = |text: &str| mistake(text, Form::Csv, Spelling::Hex);
     let header = "expected the header `key,value`";
-    let closing = "quotes around the value, and each one in it doubled";
+    let closing = "quotes around the value, with each inner quote doubled";
     for (text, expected) in [
         ("", format!("1:1: the file is empty; {header}")),
         (
@@ -250,14 +250,14 @@ fn a_bad_line_of_csv_is_told_with_its_place_and_what_was_expected() {
         ),
         (
             "key,value\n00,a\"b\"\n",
-            format!("2:5: a quote within a value that has none around it; expected {closing}"),
+            format!("2:5: a quote inside an unquoted value; expected {closing}"),
         ),
     ] {
         assert_eq!(told(text), expected);
     }
     let long = format!("key,value\n{},\n", "k".repeat(70_000));
     let long = mistake(&long, Form::Csv, Spelling::Text);
-    assert_eq!(long, "2:1: the key has 70000 bytes, and the limit is 65536");
+    assert_eq!(long, "2:1: the key has 70000 bytes, but the limit is 65536");
 }
 
 #[test]
@@ -346,7 +346,7 @@ fn a_store_without_its_marker_says_whose_it_is_and_salvage_makes_it_anew() {
             }
             let refused = refusal(&mut disk, &Opening::default()).to_string();
             assert!(
-                refused.contains("STORE") && !refused.contains("somebody"),
+                refused.contains("STORE") && !refused.contains("is not a store"),
                 "{refused}"
             );
             let salvaging = Opening {

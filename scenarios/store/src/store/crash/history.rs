@@ -327,7 +327,7 @@ pub fn check_opened(
     if !legal.contains(&found) {
         let newest = legal.last().expect("at least one is legal");
         return Err(Violation(format!(
-            "the content is none of the {} that are legal; beside the newest: {}",
+            "the contents match none of the {} legal states; compared with the newest: {}",
             legal.len(),
             difference(&found, newest)
         )));
@@ -341,7 +341,7 @@ pub fn check_opened(
     let again = content(&mut *reopened, disk, None, usize::MAX)?;
     if again != found {
         let what = difference(&again, &found);
-        return Err(Violation(format!("a second opening found: {what}")));
+        return Err(Violation(format!("after reopening: {what}")));
     }
     Ok(())
 }

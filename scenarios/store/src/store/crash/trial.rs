@@ -147,10 +147,9 @@ impl Report {
             self.real_images
         );
         text += &match &self.violation {
-            None => {
-                "every image holds what was durable, whole batches, and nothing else\n".to_owned()
-            }
-            Some((seed, violation)) => format!("seed {seed} is violated: {}\n", violation.0),
+            None => "every image holds all durable data, in whole batches, and nothing else\n"
+                .to_owned(),
+            Some((seed, violation)) => format!("seed {seed} failed: {}\n", violation.0),
         };
         text
     }

@@ -309,7 +309,7 @@ mod tests {
             ("key,value\ra,1\r", "not with CR alone"),
             (
                 "key\tvalue\na\tC:\\Users\n",
-                "rows:2:5: error: this backslash starts no escape",
+                "rows:2:5: error: this backslash does not start a valid escape",
             ),
             (
                 "key;value\na,1\n",

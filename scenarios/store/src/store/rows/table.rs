@@ -129,9 +129,10 @@ impl<'a> Cursor<'a> {
             let text = self.unquoted();
             if let Some(quote) = text.find('"') {
                 let at = begin + quote;
-                let problem =
-                    Problem::new(at..at + 1, "a quote within a value that has none around it");
-                return Err(problem.expected("quotes around the value, and each one in it doubled"));
+                let problem = Problem::new(at..at + 1, "a quote inside an unquoted value");
+                return Err(
+                    problem.expected("quotes around the value, with each inner quote doubled")
+                );
             }
             Cow::Borrowed(text)
         };
@@ -208,7 +209,7 @@ fn unescape(cell: &str, begin: usize) -> Result<Cow<'_, str>, Problem> {
             _ => {
                 return Err(Problem::new(
                     begin + at..begin + at + 1,
-                    "this backslash starts no escape",
+                    "this backslash does not start a valid escape",
                 )
                 .expected(r"`\\`, `\t`, `\n` or `\r`")
                 .help("spreadsheets do not escape backslashes in TSV; save the table as CSV"));

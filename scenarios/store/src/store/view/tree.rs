@@ -102,7 +102,7 @@ fn page_view(page: &PageShape, is_on_path: bool) -> PageView {
     let entries = match page.kind {
         PageKind::Leaf => count(page.count, "row"),
         PageKind::Inner => format!("{} below", count(page.children.len() as u64, "page")),
-        PageKind::Overflow => "a part of a long value".to_owned(),
+        PageKind::Overflow => "part of a long value".to_owned(),
         PageKind::FreeList => format!("{} listed", count(page.count, "page")),
     };
     PageView {
