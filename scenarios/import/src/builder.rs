@@ -281,7 +281,7 @@ impl Builder {
             Part::Index,
             format!("the index {index} comes after the index {before}"),
         )
-        .expected("indices that grow from event to event")
+        .expected("increasing indices")
         .help("a line is duplicated, or lines are out of order")
         .about_order())
     }
@@ -293,7 +293,7 @@ impl Builder {
             Some(_) if !timed => {
                 return Err(Wrong::new(
                     Part::Time,
-                    format!("the event has a `time`, and line {since} has none"),
+                    format!("the event has a `time`, but line {since} has none"),
                 )
                 .expected("a time on all events or on none"));
             }
@@ -338,17 +338,16 @@ impl Builder {
         }
         if let Some(lost) = lost {
             let message = format!(
-                "process {number} goes on after line {lost}, where nobody knew how its operation ended"
+                "process {number} continues after line {lost}, where its operation ended with an unknown outcome"
             );
             return Err(Wrong::new(Part::Process, message)
                 .expected("another process: that operation may still take effect")
-                .help("give a client that goes on a new process; a `session` can join them")
+                .help("give the client a new process number; a `session` can link the two")
                 .about_order());
         }
         let Some(name) = &event.function else {
             return Err(
-                Wrong::new(Part::Whole, "the invocation does not say what is done")
-                    .expected("a field `f`"),
+                Wrong::new(Part::Whole, "the invocation has no function").expected("a field `f`")
             );
         };
         let function = functions::invoked(name, event.value.as_ref(), self.add)?;
@@ -411,7 +410,7 @@ impl Builder {
             && !functions::are_one(name, &function, self.add)
         {
             let message = format!(
-                "this is the end of a {}, and line {since} began a {}",
+                "this is the end of a {}, but line {since} began a {}",
                 quoted(name),
                 function.name()
             );
@@ -424,7 +423,7 @@ impl Builder {
             let begun = &self.history.operation(id).key;
             if key != *begun {
                 let message = format!(
-                    "the operation ends at the key {}, and began on line {since} at another",
+                    "the operation ends with the key {}, but began on line {since} with a different key",
                     quoted(&key)
                 );
                 return Err(Wrong::new(Part::Key, message)
@@ -481,8 +480,8 @@ impl Builder {
             } else {
                 ("text", "number")
             };
-            let message = format!("this key is a {this}, and that of line {since} is a {that}");
-            return Err(Wrong::new(Part::Key, message).expected("keys of one kind"));
+            let message = format!("this key is a {this}, but the key on line {since} is a {that}");
+            return Err(Wrong::new(Part::Key, message).expected("keys of one type"));
         }
         let name = key.to_text();
         let known = self.history.find_key(&name);
@@ -532,7 +531,7 @@ impl Builder {
     fn already_open(&self, number: i64, id: OperationId, since: usize) -> Wrong {
         let function = self.history.operation(id).function.name();
         let message = format!(
-            "process {number} begins an operation, and its {function} of line {since} has not ended"
+            "process {number} begins an operation, but its {function} on line {since} has not ended"
         );
         Wrong::new(Part::Process, message)
             .expected("the end of that one first: a process has one operation open at a time")
@@ -553,15 +552,15 @@ fn without_answer(function: &Function) -> Wrong {
     let name = function.name();
     Wrong::new(
         Part::Whole,
-        format!("the end of this {name} has no `value`, so nobody knows what it returned"),
+        format!("the end of this {name} has no `value`, so its result is unknown"),
     )
-    .expected("a `value`: what it returned, or null where that was nothing")
+    .expected("a `value` with the result, or null if it returned nothing")
 }
 
 fn without_invocation(number: i64) -> Wrong {
     Wrong::new(
         Part::Process,
-        format!("process {number} ends an operation, and has none open"),
+        format!("process {number} ends an operation, but has none open"),
     )
     .expected("its `invoke` first")
     .help("a line may be missing or duplicated")

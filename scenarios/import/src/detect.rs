@@ -176,7 +176,8 @@ fn of_object(text: &[u8], may_grow: bool) -> Option<Shape> {
 
 /// The problem of a file that holds nothing.
 pub(super) fn empty() -> Problem {
-    Problem::new(0..0, "the file holds no operation").expected("a history: at least one operation")
+    Problem::new(0..0, "the file contains no operations")
+        .expected("a history: at least one operation")
 }
 
 fn stranger(seen: &[u8]) -> Box<Mistake> {

@@ -58,10 +58,11 @@ pub(super) fn parse(text: &str) -> Result<Node<'_>, Problem> {
     let node = parser.node(0)?;
     parser.skip_blank(0)?;
     if parser.at < text.len() {
-        return Err(
-            Problem::new(parser.at..parser.at + 1, "there is more after the end")
-                .expected("nothing"),
-        );
+        return Err(Problem::new(
+            parser.at..parser.at + 1,
+            "there is unexpected text after the end",
+        )
+        .expected("nothing"));
     }
     Ok(node)
 }
@@ -205,7 +206,10 @@ impl<'a> Parser<'a> {
                     return Ok(nodes);
                 }
                 Some(b')' | b']' | b'}') => {
-                    let problem = Problem::new(self.at..self.at + 1, "this bracket closes nothing");
+                    let problem = Problem::new(
+                        self.at..self.at + 1,
+                        "this bracket has no matching opening bracket",
+                    );
                     return Err(problem.expected(format!("`{}`", char::from(end))));
                 }
                 Some(_) => nodes.push(self.node(depth + 1)?),
@@ -218,7 +222,7 @@ impl<'a> Parser<'a> {
         let nodes = self.list(b'}', depth)?;
         if !nodes.len().is_multiple_of(2) {
             let problem = Problem::new(start..self.at, "a key of this map has no value");
-            return Err(problem.expected("keys and values in turn"));
+            return Err(problem.expected("alternating keys and values"));
         }
         let mut pairs = Vec::with_capacity(nodes.len() / 2);
         let mut nodes = nodes.into_iter();

@@ -50,7 +50,7 @@ pub fn read_finals(file: &str, bytes: &[u8]) -> Result<FinalState, ImportError> 
     let finals: Finals = serde_json::from_str(&text).map_err(|error| told(wrong(&error, &text)))?;
     if let Some(version) = finals.schema.filter(|&version| version != SCHEMA) {
         let message =
-            format!("this is version {version} of the format, and this program reads {SCHEMA}");
+            format!("this is version {version} of the format, but this program reads {SCHEMA}");
         return Err(told(
             Problem::new(0..0, message).expected(SCHEMA.to_string()),
         ));
@@ -67,7 +67,7 @@ pub fn read_finals(file: &str, bytes: &[u8]) -> Result<FinalState, ImportError> 
             .iter()
             .any(|earlier| *earlier.name == *replica.name)
         {
-            let message = format!("the replica {} is there twice", quoted(&replica.name));
+            let message = format!("the replica {} appears twice", quoted(&replica.name));
             let at = text.rfind(&replica.name).unwrap_or(0);
             let problem = Problem::new(at..at + replica.name.len(), message);
             return Err(told(problem.expected("each replica once")));
@@ -120,7 +120,7 @@ impl<'de> Deserialize<'de> for Contents {
                     })?;
                     if contents.insert(Arc::from(&*key), value).is_some() {
                         return Err(A::Error::custom(format!(
-                            "the key {} is there twice",
+                            "the key {} appears twice",
                             quoted(&key)
                         )));
                     }

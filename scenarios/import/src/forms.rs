@@ -106,9 +106,9 @@ impl Forms {
             return Err(Mistake::new(problem.expected("its end, `]`"), "", origin));
         }
         if self.discards > 0 {
-            let problem = Problem::new(0..0, "the file ends behind a `#_`");
+            let problem = Problem::new(0..0, "the file ends after a `#_`");
             return Err(Mistake::new(
-                problem.expected("what it discards"),
+                problem.expected("the form to discard"),
                 "",
                 self.at,
             ));
@@ -247,7 +247,7 @@ impl Forms {
         let (message, expected) = match self.list {
             List::Closed => (
                 format!("{shown} comes after the end of the list"),
-                "the file's end",
+                "the end of the file",
             ),
             _ => (
                 format!("{shown} appears where an operation should begin"),

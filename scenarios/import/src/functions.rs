@@ -24,18 +24,18 @@ pub(super) fn invoked(name: &str, value: Option<&Value>, add: Add) -> Result<Fun
     Ok(match name {
         // Its value stands on its end. Some tools fill it in at the beginning too.
         "read" | "get" => Function::Read,
-        "write" | "put" => Function::Write(argument("what is written")?),
+        "write" | "put" => Function::Write(argument("the value to write")?),
         "delete" => Function::Delete,
         "cas" => compare_and_set(value)?,
-        "append" => Function::Append(argument("what is appended")?),
+        "append" => Function::Append(argument("the value to append")?),
         "add" if add == Add::Element => Function::Insert(argument("the element")?),
         "add" => match value {
             Some(Value::Int(amount)) => Function::Add(*amount),
             _ => {
-                let wrong = Wrong::new(Part::Value, "an add carries the number that it adds");
+                let wrong = Wrong::new(Part::Value, "an add needs the number to add");
                 return Err(wrong
-                    .expected("a whole number of 64 bits")
-                    .help("where `add` puts an element into a set, say `--model set`"));
+                    .expected("a 64-bit integer")
+                    .help("if `add` puts an element into a set, use `--model set`"));
             }
         },
         "insert" => Function::Insert(argument("the element")?),
@@ -45,7 +45,7 @@ pub(super) fn invoked(name: &str, value: Option<&Value>, add: Add) -> Result<Fun
         "dequeue" => Function::Dequeue,
         "acquire" => Function::Acquire,
         "release" => Function::Release,
-        "create" => Function::Create(argument("what is created")?),
+        "create" => Function::Create(argument("the value to create")?),
         "execute" => Function::Execute(argument("the statement")?),
         _ => return Err(unknown(name)),
     })
@@ -99,10 +99,10 @@ pub(super) fn refuse_transaction(event: &Event<'_>) -> Result<(), Wrong> {
 pub(super) fn transaction(part: Part) -> Wrong {
     Wrong::new(
         part,
-        "this is a transaction, and no model here judges transactions",
+        "this is a transaction, but no model supports transactions",
     )
     .expected("operations on one key each, such as a read or a write")
-    .help("Elle judges histories of transactions: https://github.com/jepsen-io/elle")
+    .help("Elle checks histories of transactions: https://github.com/jepsen-io/elle")
 }
 
 /// Whether two names are those of one function.
@@ -118,7 +118,7 @@ pub(super) fn are_one(name: &str, function: &Function, add: Add) -> bool {
 fn unknown(name: &str) -> Wrong {
     let wrong = Wrong::new(
         Part::Function,
-        format!("no model knows the function {}", quoted(name)),
+        format!("no model supports the function {}", quoted(name)),
     );
     let wrong = wrong.expected(alternatives(NAMES));
     match nearest(name, NAMES) {
@@ -134,11 +134,10 @@ fn compare_and_set(value: Option<&Value>) -> Result<Function, Wrong> {
             expected: (*expected != Value::Null).then(|| expected.clone()),
             new: new.clone(),
         }),
-        _ => Err(Wrong::new(
-            Part::Value,
-            "a cas carries what it expects and what it sets",
-        )
-        .expected("a list of two, `[expected, new]`, of which the first may be null: absent")),
+        _ => Err(
+            Wrong::new(Part::Value, "a cas needs an expected value and a new value")
+                .expected("a pair `[expected, new]`, where `expected` is null for an absent key"),
+        ),
     }
 }
 
@@ -149,14 +148,14 @@ pub(super) fn returned(function: &Function, value: Option<Value>) -> Result<Opti
         Function::Create(_) if value.is_some() => Ok(value),
         Function::Create(_) => Err(Wrong::new(
             Part::Value,
-            "a create returns what the store called the new one",
+            "a create must return the identifier that the store assigned",
         )
-        .expected("a number or a text")),
+        .expected("a number or a string")),
         Function::Contains(_) => match value {
             Some(Value::Bool(_)) => Ok(value),
             _ => Err(Wrong::new(
                 Part::Value,
-                "a contains returns whether the element is there",
+                "a contains must return whether the element is present",
             )
             .expected("`true` or `false`")),
         },

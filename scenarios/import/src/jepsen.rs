@@ -198,7 +198,10 @@ impl Reader {
             Some(Data::Int(number)) if *number >= 0 => *number,
             None => return Err(missing(":process")),
             Some(other) => {
-                let message = format!("a process is a number from 0, and this is {}", other.kind());
+                let message = format!(
+                    "a process must be a non-negative number, but this is {}",
+                    other.kind()
+                );
                 return Err(
                     Wrong::new(Part::Process, message).expected("a whole number, or `:nemesis`")
                 );
@@ -208,7 +211,7 @@ impl Reader {
             Some(Data::Keyword(name)) => Kind::find(name).ok_or_else(|| unknown_kind(name))?,
             None => return Err(missing(":type")),
             Some(other) => {
-                let message = format!("a type is a keyword, and this is {}", other.kind());
+                let message = format!("a type must be a keyword, but this is {}", other.kind());
                 return Err(Wrong::new(Part::Kind, message)
                     .expected("`:invoke`, `:ok`, `:fail` or `:info`"));
             }
@@ -217,7 +220,7 @@ impl Reader {
             Some(Data::Keyword(name) | Data::Symbol(name)) => *name,
             None => return Err(missing(":f")),
             Some(other) => {
-                let message = format!("a function is a keyword, and this is {}", other.kind());
+                let message = format!("a function must be a keyword, but this is {}", other.kind());
                 return Err(
                     Wrong::new(Part::Function, message).expected("a keyword, such as `:read`")
                 );
@@ -323,7 +326,7 @@ fn row(text: &str) -> Result<(Vec<Node<'_>>, Option<Node<'_>>), Problem> {
         let start = text.len() - text[rest..].trim_start().len();
         return Err(Problem::new(
             start..text.trim_end().len(),
-            "there is more after the value",
+            "there is unexpected text after the value",
         )
         .expected("one operation on each line"));
     }
@@ -359,8 +362,8 @@ fn of_key<'a>(node: &Node<'a>) -> Result<Name<'a>, Wrong> {
         Data::Text(text) => Ok(Name::Text(text.clone())),
         Data::Keyword(name) | Data::Symbol(name) => Ok(Name::Text(Cow::Borrowed(name))),
         other => {
-            let message = format!("a key is a name, and this is {}", other.kind());
-            Err(Wrong::new(Part::Key, message).expected("a number, a text or a keyword"))
+            let message = format!("a key must be a name, but this is {}", other.kind());
+            Err(Wrong::new(Part::Key, message).expected("a number, a string or a keyword"))
         }
     }
 }
@@ -429,6 +432,10 @@ fn near_miss(
         _ => None,
     });
     let mut near = names.filter_map(|name| Some((name, nearest(name, missing())?)));
-    near.next()
-        .map(|(name, near)| format!("did you mean `:{near}` by {}?", quoted(&format!(":{name}"))))
+    near.next().map(|(name, near)| {
+        format!(
+            "did you mean `:{near}` instead of {}?",
+            quoted(&format!(":{name}"))
+        )
+    })
 }

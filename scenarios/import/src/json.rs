@@ -60,8 +60,7 @@ impl<'a> Json<'a> {
 }
 
 /// What values are, for messages.
-pub(super) const VALUES: &str =
-    "a text, a whole number of 64 bits, a boolean, null or a list of these";
+pub(super) const VALUES: &str = "a string, a 64-bit integer, a boolean, null or a list of these";
 
 /// Reads a value as the command line has it, in JSON: `0`, `"a"`, `[1,2]`; `null` is `None`: absent.
 ///

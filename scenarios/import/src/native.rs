@@ -143,9 +143,9 @@ impl Reader {
         if let Some(promised) = self.promised.filter(|&promised| promised != found) {
             let problem = Problem::new(
                 0..0,
-                format!("the file ends after {found} events, and its header promises {promised}"),
+                format!("the file ends after {found} events, but its header declares {promised}"),
             )
-            .expected("all of them: a part of the file is missing, or too much");
+            .expected("exactly that many; the file is incomplete or has extra events");
             return Err(Mistake::new(problem, "", end));
         }
         if found == 0 {
@@ -165,7 +165,7 @@ impl Reader {
             Some(Json::Int(version)) if u64::try_from(version) == Ok(SCHEMA) => {}
             Some(Json::Int(version)) if version > 0 => {
                 let message = format!(
-                    "this is version {version} of the format, and this program reads {SCHEMA}"
+                    "this is version {version} of the format, but this program reads {SCHEMA}"
                 );
                 return Err(wrong("schema", message)
                     .expected(SCHEMA.to_string())
@@ -267,7 +267,10 @@ fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, Wrong> {
         Some(Json::Int(number)) if number >= 0 => number,
         None => return Err(missing("process")),
         Some(other) => {
-            let message = format!("a process is a number from 0, and this is {}", other.kind());
+            let message = format!(
+                "a process must be a non-negative number, but this is {}",
+                other.kind()
+            );
             return Err(
                 Wrong::new(Part::Process, message).expected("a whole number, or `\"nemesis\"`")
             );
@@ -278,7 +281,7 @@ fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, Wrong> {
         None => return Err(missing("type")),
         Some(other) => {
             let message = format!(
-                "the type of an event is a text, and this is {}",
+                "the type of an event must be a string, but this is {}",
                 other.kind()
             );
             return Err(Wrong::new(Part::Kind, message).expected(alternatives(Kind::NAMES)));
@@ -288,8 +291,8 @@ fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, Wrong> {
         None => None,
         Some(Json::Text(name)) => Some(name),
         Some(other) => {
-            let message = format!("`f` names a function, and this is {}", other.kind());
-            return Err(Wrong::new(Part::Function, message).expected("a text, such as \"read\""));
+            let message = format!("`f` must name a function, but this is {}", other.kind());
+            return Err(Wrong::new(Part::Function, message).expected("a string, such as \"read\""));
         }
     };
     Ok(Event {
@@ -336,10 +339,10 @@ fn name<'a>(field: Option<Json<'a>>, part: Part, what: &str) -> Result<Option<Na
         Some(Json::Text(text)) => Ok(Some(Name::Text(text))),
         Some(other) => {
             let message = format!(
-                "{what} is a text or a whole number, and this is {}",
+                "{what} must be a string or a whole number, but this is {}",
                 other.kind()
             );
-            Err(Wrong::new(part, message).expected("a text or a whole number"))
+            Err(Wrong::new(part, message).expected("a string or a whole number"))
         }
     }
 }
@@ -359,8 +362,8 @@ fn whole_number(field: Option<&Json<'_>>, part: Part, what: &str) -> Result<Opti
         None | Some(Json::Null) => Ok(None),
         Some(Json::Int(number)) if *number >= 0 => Ok(Some(number.unsigned_abs())),
         Some(other) => {
-            let message = format!("{what}, and this is {}", other.kind());
-            Err(Wrong::new(part, message).expected("a whole number, not below 0"))
+            let message = format!("{what}, but this is {}", other.kind());
+            Err(Wrong::new(part, message).expected("a non-negative whole number"))
         }
     }
 }
@@ -396,8 +399,8 @@ fn place(wrong: Wrong, text: &str) -> Problem {
 /// The problem of a file whose lists of two may hold keys or not.
 fn ambiguous(text: &str) -> Problem {
     let found = find_field(text, 0, |name| name == "value").map_or(0..0, |found| found.value);
-    Problem::new(found, "nobody can tell whether this list is a key with its value, or a value")
-        .expected("a `key` of its own")
+    Problem::new(found, "this list is ambiguous: it could be a key with its value, or just a value")
+        .expected("a separate `key`")
         .help(
             "write `\"key\":1,\"value\":2` for the value 2 of the key 1, and `\"key\":\"x\",\"value\":[1,2]` for a value that is a list",
         )

@@ -115,7 +115,7 @@ impl Tuples {
         };
         if is_read && names_key {
             let message = format!(
-                "this begins with a tuple of a key and a value, and on line {since} the value had no key in it"
+                "this value is a tuple of a key and a value, but the value on line {since} had no key"
             );
             return Err(Wrong::new(Part::Value, message)
                 .expected("the key in one place: in `key`, or in all values")
@@ -127,7 +127,7 @@ impl Tuples {
     fn split(&self, event: &mut Event<'_>, since: usize) -> Result<(), Wrong> {
         if event.key.is_some() {
             let message =
-                format!("the event has a `key`, and on line {since} the key is inside the value");
+                format!("the event has a `key`, but on line {since} the key is inside the value");
             return Err(Wrong::new(Part::Key, message).expected("the key in one place"));
         }
         let value = event.value.take();
@@ -145,7 +145,8 @@ impl Tuples {
             }
             _ if says_little => return Ok(()),
             _ => {
-                let message = format!("the value has no key, and that of line {since} has one");
+                let message =
+                    format!("the value has no key, but the value on line {since} has one");
                 return Err(
                     Wrong::new(Part::Value, message).expected(format!("a tuple {}", self.form))
                 );
@@ -156,7 +157,7 @@ impl Tuples {
                 return Ok(());
             }
             let message = format!("the key in this tuple is {key}");
-            return Err(Wrong::new(Part::Value, message).expected("a text or a whole number"));
+            return Err(Wrong::new(Part::Value, message).expected("a string or a whole number"));
         };
         event.key = Some(key);
         // Ends of updates repeat what was carried, or something else.

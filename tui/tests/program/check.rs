@@ -390,7 +390,7 @@ fn an_empty_file_is_refused() {
         bench.put(name, content);
         let told = bench.refuses(&[name]);
         assert!(
-            told.contains(name) && told.contains("holds no operation"),
+            told.contains(name) && told.contains("contains no operations"),
             "{told}"
         );
     }
@@ -407,7 +407,7 @@ fn an_end_without_a_beginning_and_a_process_that_goes_on_are_refused() {
     bench.put("on.jsonl", &whole.replacen("\"ok\"", "\"info\"", 1));
     let told = bench.refuses(&["on.jsonl"]);
     assert!(
-        told.contains("on.jsonl:3:12") && told.contains("goes on after line 2"),
+        told.contains("on.jsonl:3:12") && told.contains("continues after line 2"),
         "{told}"
     );
 }

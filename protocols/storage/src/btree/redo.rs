@@ -348,7 +348,9 @@ impl<'a> Reader<'a> {
                 let no = self.page()?;
                 let (lower, upper) = (usize::from(self.u16()?), usize::from(self.u16()?));
                 if lower < HEADER_BYTES || lower > upper || upper > PAGE_BYTES {
-                    return Err(format!("a page image with the invalid bounds {lower} and {upper}"));
+                    return Err(format!(
+                        "a page image with the invalid bounds {lower} and {upper}"
+                    ));
                 }
                 let mut page = Box::new(Page::zeroed());
                 page.bytes_mut()[..lower].copy_from_slice(self.take(lower)?);

@@ -43,8 +43,8 @@ impl Form<'_> {
         let call = self.whole_number("call")?;
         if client.is_some_and(|client| client < 0) {
             return Err(self
-                .wrong("client", "a client is a number from 0")
-                .expected("a whole number, not below 0"));
+                .wrong("client", "a client must be a non-negative number")
+                .expected("a non-negative whole number"));
         }
         let call = call.ok_or_else(|| self.missing("call"))?;
         let returns = self.whole_number("return")?;
@@ -125,7 +125,10 @@ impl Form<'_> {
             .map(|(given, _)| given)
             .next();
         match near {
-            Some(near) => problem.help(format!("did you mean `{name}` by {}?", quoted(near))),
+            Some(near) => problem.help(format!(
+                "did you mean `{name}` instead of {}?",
+                quoted(near)
+            )),
             None => problem,
         }
     }
@@ -153,7 +156,7 @@ impl Form<'_> {
             Some(other) => {
                 let problem = self.wrong(
                     "input",
-                    format!("an input is an object, and this is {}", other.kind()),
+                    format!("an input must be an object, but this is {}", other.kind()),
                 );
                 return Err(problem.expected("`{\"op\":\"put\",\"key\":…,\"value\":…}`"));
             }
@@ -186,7 +189,7 @@ impl Form<'_> {
             Some(Json::Text(text)) => Some(Name::Text(Cow::Owned(text.to_string()))),
             Some(other) => {
                 let problem = self.wrong("input", format!("the key is {}", other.kind()));
-                return Err(problem.expected("a text or a whole number"));
+                return Err(problem.expected("a string or a whole number"));
             }
         };
         let as_value = |json: Option<&Json<'_>>| match json {
@@ -246,7 +249,7 @@ impl Form<'_> {
                     ..Output::new(Kind::Fail, None)
                 }),
                 _ => {
-                    let problem = self.wrong("output", "a cas returns whether it took effect");
+                    let problem = self.wrong("output", "a cas must return whether it took effect");
                     Err(problem
                         .expected("`true`, `false`, `{\"ok\":true}` or `{\"unknown\":true}`"))
                 }

@@ -327,7 +327,7 @@ impl Operation {
                 if is_empty(new) {
                     let problem = Problem::new(
                         0..0,
-                        "this cas sets the empty text, and reads of this file return that for absent keys",
+                        "this cas sets the empty string, which reads in this file return for absent keys",
                     );
                     let problem =
                         problem.expected("another value, or `{\"exists\":false}` for absent keys");

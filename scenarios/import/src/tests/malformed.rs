@@ -20,7 +20,7 @@ fn bad_second(line: &str) -> (usize, String) {
 fn an_empty_file() {
     for text in ["", "\n \n", "{\"schema\":1}\n", "[]", "[ ]\n", ";nothing\n"] {
         let (_, _, told) = bad(text);
-        assert!(told.contains("holds no operation"), "{text:?}: {told}");
+        assert!(told.contains("contains no operations"), "{text:?}: {told}");
     }
 }
 
@@ -104,13 +104,13 @@ fn a_process_that_goes_on_after_an_info() {
 {"process":0,"type":"invoke","f":"read"}"#;
     let (line, column, told) = bad(text);
     assert!(
-        (line, column) == (3, 12) && told.contains("goes on after line 2"),
+        (line, column) == (3, 12) && told.contains("continues after line 2"),
         "{told}"
     );
     let edn = "{:process 0 :type :invoke :f :read}\n{:process 0 :type :info :f :read}\n{:process 0 :type :invoke :f :read}";
     let (line, column, told) = bad(edn);
     assert!(
-        (line, column) == (3, 11) && told.contains("goes on after line 2"),
+        (line, column) == (3, 11) && told.contains("continues after line 2"),
         "{told}"
     );
 }
@@ -128,13 +128,13 @@ fn an_unknown_type_or_function_with_a_near_miss() {
         "{told}"
     );
     let (_, _, told) = bad("{:process 0 :type :invoke :f :txn :value [[:r 1 nil]]}");
-    assert!(told.contains("judges transactions"), "{told}");
+    assert!(told.contains("supports transactions"), "{told}");
 }
 
 #[test]
 fn values_of_the_wrong_shape() {
     for (f, value, expected) in [
-        ("write", "null", "what is written"),
+        ("write", "null", "the value to write"),
         ("write", "1.5", "whole number"),
         ("write", "{\"a\":1}", "an object is not a value"),
         ("write", "18446744073709551615", "64 bits"),
@@ -162,7 +162,11 @@ fn values_of_the_wrong_shape() {
 #[test]
 fn fields_of_the_wrong_shape() {
     for (line, at, expected) in [
-        (r#"{"process":-1,"type":"invoke","f":"read"}"#, 12, "from 0"),
+        (
+            r#"{"process":-1,"type":"invoke","f":"read"}"#,
+            12,
+            "non-negative",
+        ),
         (
             r#"{"process":"a","type":"invoke","f":"read"}"#,
             12,
@@ -173,22 +177,22 @@ fn fields_of_the_wrong_shape() {
         (
             r#"{"process":1,"type":"invoke","f":"read","key":[1]}"#,
             47,
-            "a text or a whole number",
+            "a string or a whole number",
         ),
         (
             r#"{"process":1,"type":"invoke","f":"read","time":-1}"#,
             48,
-            "not below 0",
+            "non-negative",
         ),
         (
             r#"{"process":1,"type":"invoke","f":"read","session":1.5}"#,
             51,
-            "a text or a whole number",
+            "a string or a whole number",
         ),
         (
             r#"{"process":1,"type":"invoke","f":"read","index":4}"#,
             49,
-            "indices that grow",
+            "increasing indices",
         ),
         (
             r#"{"process":1,"type":"invoke","f":"read","time":1}"#,
@@ -246,7 +250,7 @@ fn an_end_that_is_not_of_the_open_operation() {
         (
             r#"{"process":0,"type":"ok","key":7}"#,
             32,
-            "keys of one kind",
+            "keys of one type",
         ),
     ] {
         let (column, told) = bad_second(line);
@@ -282,7 +286,12 @@ fn edn_that_is_cut_off_or_no_edn() {
         ("  {:process 1 :type\n", 2, 3, "cut off"),
         ("[", 2, 1, "appears where an operation"),
         ("{:process 1 :type}\n", 2, 1, "has no value"),
-        ("{:process 1 :type :ok :f {]}\n", 2, 27, "closes nothing"),
+        (
+            "{:process 1 :type :ok :f {]}\n",
+            2,
+            27,
+            "no matching opening bracket",
+        ),
         ("{:process [1] :type :ok :f :read}\n", 2, 11, "a vector"),
         ("{:process 1 :type \"ok\" :f :read}\n", 2, 19, "a keyword"),
         (
@@ -361,10 +370,10 @@ fn operations_of_porcupine_that_are_wrong() {
             "fraction",
         ),
         (r#""input":"read","call":1.5"#, "a whole number"),
-        (r#""input":7,"call":1"#, "an input is an object"),
+        (r#""input":7,"call":1"#, "an input must be an object"),
         (
             r#""input":{"op":"put"},"call":1,"return":2"#,
-            "what is written",
+            "the value to write",
         ),
     ] {
         let (line, _, told) = wrong(fields);
@@ -414,11 +423,11 @@ fn final_contents_that_are_wrong() {
         ),
         (
             "{\"replicas\":[{\"name\":\"a\",\"contents\":{\"x\":1,\"x\":2}}]}",
-            "there twice",
+            "appears twice",
         ),
         (
             "{\"replicas\":[{\"name\":\"a\",\"contents\":{}},{\"name\":\"a\",\"contents\":{}}]}",
-            "there twice",
+            "appears twice",
         ),
         (
             "{\"replicas\":[{\"name\":\"a\"}]}",

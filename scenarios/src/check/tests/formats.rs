@@ -79,7 +79,7 @@ fn a_key_field_names_the_key_in_edn() {
     // Beside it, a vector of two is a value.
     let write = (":write :key :x :value [1 2]", ":write :key :x :value [1 2]");
     let other = (":write :key 1 :value 5", ":write :key 1 :value 5");
-    assert!(refused(&edn(&[write, other])).contains("keys of one kind"));
+    assert!(refused(&edn(&[write, other])).contains("keys of one type"));
     let read = (":read :key :x :value nil", ":read :key :x :value [1 2]");
     assert_eq!(verdict("h", edn(&[write, read])), Verdict::Holds);
 }
@@ -123,7 +123,7 @@ fn what_edn_discards_is_no_operation() {
         let listed = format!("[{kept}{discarded}{read}]");
         assert_eq!(verdict("h", listed), Verdict::Holds, "{discarded}");
     }
-    assert!(refused(&format!("{kept}#_")).contains("behind a `#_`"));
+    assert!(refused(&format!("{kept}#_")).contains("after a `#_`"));
 }
 
 #[test]
@@ -209,7 +209,7 @@ fn transactions_are_refused_by_name_in_every_format() {
         r#"[{"client":0,"input":[["w",6,1]],"output":null,"call":1,"return":2}]"#.to_owned(),
     ] {
         let told = refused(&text);
-        assert!(told.starts_with("h:") && told.contains("judges transactions"), "{text}: {told}");
+        assert!(told.starts_with("h:") && told.contains("supports transactions"), "{text}: {told}");
     }
 }
 

@@ -72,7 +72,10 @@ fn a_table_that_is_named_and_not_whole_is_refused_by_its_name() {
     let refused = LsmEngine::open(&mut disk, &by_hand())
         .map(|_| ())
         .unwrap_err();
-    assert!(refused.to_string().contains("the file is missing"), "{refused}");
+    assert!(
+        refused.to_string().contains("the file is missing"),
+        "{refused}"
+    );
 }
 
 #[test]
