@@ -176,7 +176,7 @@ fn words(info: &PanicHookInfo<'_>) -> String {
     let place = info
         .location()
         .map_or(String::new(), |at| format!(" ({at})"));
-    format!("{}{place}", words.unwrap_or("no further words"))
+    format!("{}{place}", words.unwrap_or("no message"))
 }
 
 fn message() -> String {

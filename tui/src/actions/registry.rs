@@ -36,7 +36,7 @@ pub const REGISTRY: &[Spec] = &[
     spec(A::Time(T::ToEnd), LAB, &[K::Char('G'), K::End], "To the end", "run to the end, including healing and settling", None),
     spec(A::Time(T::GoTo), LAB, &[K::Char('@')], "Go to", "go to a time, event, step, seed or bookmark", None),
     spec(A::Time(T::Bookmark), LAB, &[K::Char('m')], "Bookmark", "set or remove a bookmark at this moment", None),
-    spec(A::Time(T::NextBookmark), LAB, &[K::Char('\'')], "Next bookmark", "go to the next bookmark, or round to the first", None),
+    spec(A::Time(T::NextBookmark), LAB, &[K::Char('\'')], "Next bookmark", "go to the next bookmark, wrapping to the first", None),
     spec(A::Time(T::NextSeed), LAB, &[K::Char('s')], "Next seed", "start again with the next seed", None),
     spec(A::Time(T::PreviousSeed), LAB, &[K::Char('S')], "Previous seed", "start again with the previous seed", None),
     // Changes.

@@ -66,7 +66,7 @@ pub(super) fn check(options: &CheckOptions) -> anyhow::Result<Exit> {
     }
     let judged_in = began.elapsed() - read_in;
     tell(&format!(
-        "read {} events in {:.3} s, judged them in {:.3} s",
+        "read {} events in {:.3} s, checked them in {:.3} s",
         imported.history.len(),
         read_in.as_secs_f64(),
         judged_in.as_secs_f64()
@@ -121,7 +121,7 @@ fn read(options: &CheckOptions) -> anyhow::Result<Imported> {
     let mut reader = Reader::new(&name, hints);
     if options.file.as_os_str() == STDIN {
         if io::stdin().is_terminal() {
-            bail!("a history is expected on standard input, and that is a terminal");
+            bail!("expected a history on standard input, but it is a terminal");
         }
         feed(&mut reader, io::stdin().lock()).with_context(told)??;
     } else {

@@ -58,7 +58,7 @@ pub(super) fn compare(scenario: &str, options: &Options) -> anyhow::Result<Exit>
     let seeds = options.seeds;
     if seeds.count() > SEEDS_MAX {
         bail!(
-            "{seeds} are {} seeds, and at most {SEEDS_MAX} are compared",
+            "{seeds} covers {} seeds, but the limit is {SEEDS_MAX}",
             seeds.count()
         );
     }

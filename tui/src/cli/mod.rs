@@ -153,7 +153,7 @@ fn perform(command: Option<Command>) -> anyhow::Result<Exit> {
             check_determinism,
         }) => {
             if trace.is_some() && trace == history {
-                bail!("the trace and the history need a file each");
+                bail!("the trace and the history need separate files");
             }
             let history = history
                 .map(|path| OutputFile::new(&path, force))
@@ -301,7 +301,9 @@ fn is_the_same_twice(source: &Configured, seed: u64) -> anyhow::Result<bool> {
     match determinism::check(open(), open()) {
         Ok(_) => Ok(true),
         Err(difference) => {
-            print(&format!("Seed {seed} gave two runs.\n{difference}"))?;
+            print(&format!(
+                "Seed {seed} gave two different runs.\n{difference}"
+            ))?;
             Ok(false)
         }
     }

@@ -44,10 +44,10 @@ impl Source {
         }
         if path.is_file() {
             bail!(
-                "no scenario of the catalog is called {argument:?}. If you mean the file, write ./{argument}"
+                "no scenario in the catalog is called {argument:?}. If you mean the file, write ./{argument}"
             );
         }
-        bail!("no scenario of the catalog is called {argument:?}. {hint}");
+        bail!("no scenario in the catalog is called {argument:?}. {hint}");
     }
 
     /// What reports and replay commands call it.

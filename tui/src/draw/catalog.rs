@@ -11,7 +11,7 @@ use crate::panels::{first_shown, marker};
 use crate::text;
 use crate::theme::Tint;
 
-const TOUR_TITLE: &str = "A tour of the lab in one minute";
+const TOUR_TITLE: &str = "A one-minute tour of the lab";
 const TOUR_CARD: &str = "Watch a user lose sight of their own comment, ask why, change one setting, and compare the two runs.\n\nPress Enter to start.";
 
 /// From this width on, the card stands beside the list.

@@ -52,7 +52,7 @@ fn draw_title(lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>) {
 fn draw_status(model: &Model, lab: &Lab, mut line: Rect, canvas: &mut Canvas<'_>) {
     let view = &lab.view;
     let (verdict, tint) = match (&lab.outcome, model.progress_of(Work::Lookahead)) {
-        (Some(outcome), _) if outcome.broke_off.is_some() => ("× breaks off".to_owned(), Tint::Bad),
+        (Some(outcome), _) if outcome.broke_off.is_some() => ("× aborts".to_owned(), Tint::Bad),
         (Some(outcome), _) => theme::verdict(outcome.incidents.len()),
         (None, Some(progress)) => (format!("… {progress}"), Tint::Dim),
         (None, None) => ("n finds anomalies".to_owned(), Tint::Dim),

@@ -230,7 +230,7 @@ impl Lab {
     /// Why the run breaks off, if that is known.
     pub fn breakdown(&self) -> Option<String> {
         let why = self.outcome.as_ref()?.broke_off.as_ref()?;
-        Some(format!("The run breaks off: {why}."))
+        Some(format!("The run aborts: {why}."))
     }
 
     /// How many anomalies have happened by now.

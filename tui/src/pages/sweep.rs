@@ -42,7 +42,7 @@ pub(super) fn write(model: &Model, lab: &Lab, filter: &str, document: &mut Docum
     }
     write_failures(sweep, document);
     if !sweep.histograms.is_empty() {
-        document.heading("Seeds by value, from the least to the most");
+        document.heading("Seeds by value, from lowest to highest");
     }
     let (constant, varying): (Vec<_>, Vec<_>) =
         sweep.histograms.iter().partition(|it| it.min == it.max);

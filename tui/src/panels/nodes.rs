@@ -31,14 +31,14 @@ const OF_LOGS: [&str; 5] = ["written", "durable", "applied", "behind", "for"];
 const COLUMNS: &[Column<NodeView>] = &[
     column("node", "its name, which stays when its role changes", Name(10), 0, |_, it| (it.name.clone(), Tint::Strong)),
     column("role now", "its role; ‡ marks a leader that has been deposed and does not know it", Name(8), 1, role),
-    column(SITE, "where it stands", Name(6), 8, |_, it| (it.site.clone(), Tint::Plain)),
+    column(SITE, "its site", Name(6), 8, |_, it| (it.site.clone(), Tint::Plain)),
     column("state", "● up, ◌ starting, ○ paused, × down", Name(8), 0, |_, it| {
         let (glyph, word, tint) = theme::node_state(it.state);
         (format!("{glyph} {word}"), tint)
     }),
     column("written", "entries in its log", Number(7), 3, |_, it| position(it, it.written)),
-    column("durable", "those that are synced to its disk", Number(7), 5, |_, it| position(it, it.durable)),
-    column("applied", "those that reads can see", Number(7), 3, |_, it| position(it, it.applied)),
+    column("durable", "entries that are synced to its disk", Number(7), 5, |_, it| position(it, it.durable)),
+    column("applied", "entries that reads can see", Number(7), 3, |_, it| position(it, it.applied)),
     column("behind", "entries of the leader that it lacks", Number(6), 2,
         |_, it| it.lag_entries.map_or_else(blank, |entries| lag(entries.to_string()))),
     column("for", "the age of the oldest of them", Number(7), 4,

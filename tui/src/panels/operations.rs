@@ -35,8 +35,8 @@ const COLUMNS: &[Column<OperationView>] = &[
     column("at ms", "when it was invoked", Number(8), 1, |lab, it| (text::moment(it.invoked_at, lab.view.duration), Tint::Dim)),
     column("user", "who asked", Name(6), 2, |_, it| (it.user.clone(), Tint::Plain)),
     column("does", "what was asked", Name(5), 0, |_, it| (it.function.clone(), Tint::Strong)),
-    column("key", "of which key", Name(6), 1, |_, it| (it.key.clone(), Tint::Plain)),
-    column("ok", "✓ it happened, ✗ it did not, ? nobody knows, … no answer yet", Number(2), 0, |_, it| {
+    column("key", "the key", Name(6), 1, |_, it| (it.key.clone(), Tint::Plain)),
+    column("ok", "✓ it happened, ✗ it did not, ? outcome unknown, … no answer yet", Number(2), 0, |_, it| {
         let (glyph, _, tint) = theme::operation_state(it.state);
         (glyph.to_owned(), tint)
     }),

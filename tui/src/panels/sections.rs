@@ -20,10 +20,10 @@ use crate::theme::Tint;
 pub(super) const PANEL: Panel = Panel {
     id: PanelId::Sections,
     title: "Protocol",
-    about: "What this family of protocols has inside: logs, quorums, rings, hints or conflicts. b puts the next section first.",
+    about: "The protocol's internal state: logs, quorums, rings, hints or conflicts. b puts the next section first.",
     legend: || {
         vec![
-            ("1122", "in a log, an entry each, as the digit of its epoch"),
+            ("1122", "log entries, each shown as the digit of its epoch"),
             (
                 "n, w, r",
                 "the replicas of a key, and how many must answer a write and a read",

@@ -96,7 +96,7 @@ fn a_run_that_breaks_off_is_no_success() {
         .broke_off = Some("time stands still".to_owned());
     driven
         .type_keys("n")
-        .shows("× The run breaks off: time stands still")
+        .shows("× The run aborts: time stands still")
         .hides("✓");
 }
 

@@ -83,7 +83,7 @@ fn the_same_file_gives_the_same_bytes_and_times_go_to_standard_error() {
             let (one, other) = (bench.seedbed(&arguments), bench.seedbed(&arguments));
             assert_eq!(one.stdout, other.stdout, "{arguments:?}");
             assert!(
-                text(&one.stderr).contains("judged them in"),
+                text(&one.stderr).contains("checked them in"),
                 "{}",
                 text(&one.stderr)
             );

@@ -371,7 +371,7 @@ fn a_history_is_written_for_check_and_judged_there_as_in_the_run() {
         history
     );
     let both = ["run", "ddia/9-1", "--history", "t", "--trace", "t"];
-    assert!(bench.refuses(&both).contains("a file each"));
+    assert!(bench.refuses(&both).contains("separate files"));
     assert_eq!(bench.files(), ["h.jsonl"], "nothing half-written is left");
 }
 

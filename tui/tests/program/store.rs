@@ -382,7 +382,7 @@ fn policies_are_compared_without_a_store() {
         assert_eq!((status, &told[..]), (Some(2), ""), "{bad:?}");
         assert!(!why.is_empty());
     }
-    assert!(bench.refuses(&["simulate"]).contains("leave --dir out"));
+    assert!(bench.refuses(&["simulate"]).contains("leave out --dir"));
 }
 
 #[test]

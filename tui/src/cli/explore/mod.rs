@@ -75,7 +75,7 @@ pub(super) fn explore(argument: &str, seed: u64, options: &Options) -> anyhow::R
         } else {
             host.model.notify(
                 Tint::Accent,
-                "New here? Type :tour and Enter for a tour of one minute.",
+                "New here? Type :tour and press Enter for a one-minute tour.",
             );
         }
     }

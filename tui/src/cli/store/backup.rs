@@ -50,7 +50,7 @@ pub(super) fn backup(dir: &Path, into: &Path, told: Told) -> anyhow::Result<()> 
         }
         if !waits {
             waits = true;
-            output::tell("another process has the store; waiting for it to make the copy");
+            output::tell("another process has the store open; waiting for it to make the copy");
             ask(dir, &into)?;
         }
         if let Some(answer) = answer(dir)? {

@@ -83,13 +83,13 @@ impl RowsFile {
 /// A file, and what messages call it. What can be read only once, such as a pipe, is kept in a file without a name.
 fn open(path: &Path) -> anyhow::Result<(String, File)> {
     let keep = |mut source: &mut dyn Read, name: String| {
-        let mut file = tempfile::tempfile().context("there is no place for a temporary file")?;
+        let mut file = tempfile::tempfile().context("can't create a temporary file")?;
         io::copy(&mut source, &mut file).with_context(|| format!("can't read {name}"))?;
         anyhow::Ok((name, file))
     };
     if path.as_os_str() == STDIN {
         if io::stdin().is_terminal() {
-            bail!("rows are expected on standard input, and that is a terminal");
+            bail!("expected rows on standard input, but it is a terminal");
         }
         return keep(&mut io::stdin().lock(), "standard input".to_owned());
     }
@@ -170,12 +170,7 @@ pub(super) fn load(
         backup::serve(dir, store)
     });
     bar.finish_and_clear();
-    let stopped = || {
-        format!(
-            "{done} of {} rows are loaded, from the first on",
-            rows.count
-        )
-    };
+    let stopped = || format!("the first {done} of {} rows are loaded", rows.count);
     loaded.with_context(stopped)?;
     if let Some(error) = mistake.into_inner() {
         return Err(error).with_context(stopped);

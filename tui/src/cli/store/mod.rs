@@ -39,7 +39,7 @@ const PRINTED_BYTES: usize = 1 << 16;
 pub(super) fn store(options: &Options, command: &Command) -> anyhow::Result<Exit> {
     if let Command::Simulate { options: asked } = command {
         if options.dir.is_some() {
-            bail!("simulate works on no store; leave --dir out");
+            bail!("simulate does not use a store; leave out --dir");
         }
         return simulate::simulate(asked);
     }
@@ -124,7 +124,7 @@ fn take_empty(dir: &Path) -> anyhow::Result<()> {
     fs::create_dir_all(dir)?;
     if let Some(entry) = fs::read_dir(dir)?.next() {
         let name = entry?.file_name();
-        bail!("this command needs an empty directory, and there is {name:?} in this one");
+        bail!("this command needs an empty directory, but this one contains {name:?}");
     }
     Ok(())
 }

@@ -103,7 +103,7 @@ fn exchange(dir: &Path, new: &Path, old: &Path) -> anyhow::Result<()> {
     });
     moved.with_context(|| {
         format!(
-            "the rows that are left are in {:?}, which can't be put in the place of the damaged store",
+            "the salvaged rows are in {:?}, which can't replace the damaged store",
             new.display()
         )
     })?;

@@ -166,10 +166,7 @@ impl LineFile {
         let Some(first) = first.as_ref().filter(|first| first.is_whole) else {
             // The header itself is torn, so nothing was done yet. A file that was named by mistake is left alone.
             if first.is_some_and(|torn| !header.to_json().starts_with(torn.valid_prefix())) {
-                bail!(
-                    "{}: this is not the header of a sweep's file",
-                    lines.place()
-                );
+                bail!("{}: this is not the header of a sweep file", lines.place());
             }
             self.begin(header)?;
             return Ok(Resumed {
@@ -293,7 +290,7 @@ impl Lines {
         let is_whole = bytes.pop_if(|last| *last == b'\n').is_some();
         if read == LINE_BYTES_MAX && !is_whole {
             bail!(
-                "{}:{}: this line is too long for a sweep's file",
+                "{}:{}: this line is too long for a sweep file",
                 self.path.display(),
                 self.number
             );

@@ -60,7 +60,7 @@ pub(super) fn merge_files(paths: &[PathBuf], out: Option<&OutputFile>) -> anyhow
         copy(&plan, &mut parts, &mut tally, &mut emit).map_err(|error| {
             unwritten.take().unwrap_or_else(|| {
                 unread = Some(error);
-                io::Error::other("what is merged is wrong")
+                io::Error::other("the merged file is invalid")
             })
         })
     });

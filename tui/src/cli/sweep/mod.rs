@@ -101,7 +101,7 @@ pub(super) fn sweep(request: &Request) -> anyhow::Result<Exit> {
         file.sync()?;
     }
     if let Some((seed, found)) = difference {
-        tell(format!("seed {seed} gave two runs.\n{found}").trim_end());
+        tell(format!("seed {seed} gave two different runs.\n{found}").trim_end());
     }
     finish(&tally, request.format)
 }
