@@ -3,31 +3,46 @@
 
 use seedbed_sim::Span;
 
+use super::fields::{Fields, Form, duration, fields, integer, word};
 use super::model::{Apply, LongReads, Order};
 use super::reader::Value;
+use super::write::{inline, text};
 
 /// The most workers.
 const WORKERS_MAX: u32 = 1_024;
 
 /// The orders, by the names that files use.
-pub(super) const ORDERS: &[(&str, Order)] = &[("log", Order::Log), ("done", Order::Done)];
+const ORDERS: &[(&str, Order)] = &[("log", Order::Log), ("done", Order::Done)];
 
 /// Those that are words, by the names that files use.
-pub(super) const LONG_READS: &[(&str, LongReads)] = &[
+const LONG_READS: &[(&str, LongReads)] = &[
     ("snapshot", LongReads::Snapshot),
     ("hold-apply", LongReads::HoldApply),
 ];
 
+pub(super) fn apply_fields() -> Fields<Apply> {
+    fields!(Apply {
+        /// A deliberate delay before each change is applied. Not allowed with elections.
+        delay: duration() => delay;
+        /// The mean time to apply one change.
+        takes: duration() => takes;
+        /// How many changes are applied in parallel.
+        workers: integer(1..=WORKERS_MAX) => workers;
+        /// When applied changes become visible. `log`: in the order of the log. `done`: as each is
+        /// done, so that a reader can see a change but not the one before it. `done` is not allowed
+        /// with elections.
+        order: word(ORDERS) => order;
+        /// What the follower does during a long read. `snapshot`: keeps old versions for the
+        /// reader. `hold-apply`: applies nothing.
+        long_reads: Form::new(read_long_reads, write_long_reads) => long_reads;
+    })
+}
+
 /// Reads it. What it leaves out is as `standard` has it.
 pub(super) fn read(value: &Value<'_>, standard: Apply) -> Option<Apply> {
     let table = value.table("how entries are applied")?;
-    let apply = Apply {
-        delay: table.or("delay", standard.delay, Value::duration),
-        takes: table.or("takes", standard.takes, Value::duration),
-        workers: table.or("workers", standard.workers, |it| it.small(1..=WORKERS_MAX)),
-        order: table.or("order", standard.order, |it| it.one_of(ORDERS)),
-        long_reads: table.or("long_reads", standard.long_reads, read_long_reads),
-    };
+    let mut apply = standard;
+    apply_fields().read(&table, &mut apply);
     if apply.delay > Span::ZERO && apply.long_reads != LongReads::Snapshot {
         table.report(
             |problem| problem.expected("no `delay`, or `long_reads = \"snapshot\"`"),
@@ -47,4 +62,11 @@ fn read_long_reads(value: &Value<'_>) -> Option<LongReads> {
     let patience = patience.and_then(|value| value.duration());
     table.finish();
     patience.map(LongReads::CancelAfter)
+}
+
+fn write_long_reads(long_reads: &LongReads) -> String {
+    match long_reads {
+        LongReads::CancelAfter(patience) => inline(&[("cancel_after", text::duration(*patience))]),
+        word => text::quoted(text::word_for(LONG_READS, *word)),
+    }
 }

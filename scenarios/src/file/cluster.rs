@@ -2,15 +2,47 @@
 
 use seedbed_sim::{ClockConfig, NodeId, Span};
 
+use super::disk::{Disk, disk_fields};
 use super::engine::read_storage;
+use super::fields::{Fields, Form, duration, fields, flag, integer};
 use super::model::{Apply, Client, Cluster, Partition, Protocol, Replica, Routing, node_id};
 use super::names::{Named, Names};
 use super::reader::{Table, Value};
+use super::write::text;
 use super::{CLIENTS_MAX, REPLICAS_MAX, SITES_MAX, TEXT_BYTES_MAX};
-use super::{apply, disk, placement, routing};
+use super::{apply, placement, routing};
 use crate::families::{Ability, Catalog};
 
 const INBOX_MAX: u32 = 1_000_000;
+
+/// The plain fields that `[cluster]` sets for all replicas, and a `[[node]]` for one.
+pub(crate) fn replica_fields() -> Fields<Replica> {
+    fields!(Replica {
+        /// How long each handler takes, excluding disk time.
+        service_time: duration() => service_time;
+        /// How many events may wait at the replica. Beyond that, messages are dropped and requests
+        /// fail as overloaded.
+        inbox: integer(1..=INBOX_MAX) => inbox;
+    })
+}
+
+/// The plain fields that only a `[[node]]` can set.
+pub(crate) fn node_fields() -> Fields<Replica> {
+    fields!(Replica {
+        /// Whether it can become the leader. If not, it still votes, confirms writes and serves
+        /// reads, like a disaster-recovery copy in another region.
+        may_lead: flag() => may_lead;
+    })
+}
+
+pub(super) fn clock_fields() -> Fields<ClockConfig> {
+    fields!(ClockConfig {
+        /// How far the wall clock is ahead, or behind if negative.
+        offset: Form::new(|it| it.signed_duration_nanos(), |it| text::signed(*it)) => offset_nanos;
+        /// How much faster the clocks run, in parts per million.
+        drift_ppm: Form::new(read_drift_ppm, i32::to_string) => drift_ppm;
+    })
+}
 
 /// What `[[client]]` and `[[load]]` take over where they don't say otherwise.
 pub(crate) struct ClientDefaults {
@@ -209,20 +241,20 @@ fn read_template(table: &Table<'_>) -> Replica {
 
 /// A replica as its table says, or as `template` where it does not.
 fn refined(table: &Table<'_>, template: &Replica) -> Replica {
-    let standard = (template.disk, template.disk_times.clone());
-    let read = |value: &Value<'_>| disk::read(value, &standard);
-    let (disk, disk_times) = table.or("disk", standard.clone(), read);
-    Replica {
+    let disk = table.or("disk", Disk::of(template), |value| {
+        disk_fields().read_table(value, "a disk", &Disk::of(template))
+    });
+    let mut replica = Replica {
         storage: read_storage(table, &template.storage),
-        disk,
-        disk_times,
-        service_time: table.or("service_time", template.service_time, Value::duration),
-        inbox: table.or("inbox", template.inbox, |value| value.small(1..=INBOX_MAX)),
-        apply: table.or("apply", template.apply, |value| {
-            apply::read(value, template.apply)
-        }),
+        disk: disk.config,
+        disk_times: disk.times,
         ..template.clone()
-    }
+    };
+    replica_fields().read(table, &mut replica);
+    replica.apply = table.or("apply", template.apply, |value| {
+        apply::read(value, template.apply)
+    });
+    replica
 }
 
 fn read_nodes<'a>(
@@ -235,8 +267,9 @@ fn read_nodes<'a>(
         let id = node_id(index);
         let upstream = table.optional("upstream");
         places.upstreams.extend(upstream.map(|value| (id, value)));
-        let may_lead = table.or("may_lead", true, Value::boolean);
-        if !may_lead {
+        let mut node = template.clone();
+        node_fields().read(&table, &mut node);
+        if !node.may_lead {
             let value = table.optional("may_lead").map(|value| (id, value));
             places.never_lead.extend(value);
         }
@@ -244,8 +277,7 @@ fn read_nodes<'a>(
             name: read_name(&table, Named::Replica(id), names),
             site: read_site(&table, names),
             clock: read_clock(&table),
-            may_lead,
-            ..refined(&table, template)
+            ..refined(&table, &node)
         };
         names.settle(id, &replica.site);
         table.finish();
@@ -324,13 +356,7 @@ pub(crate) fn read_site(table: &Table<'_>, names: &Names) -> String {
 
 pub(crate) fn read_clock(table: &Table<'_>) -> ClockConfig {
     table.or("clock", ClockConfig::default(), |value| {
-        let table = value.table("a clock")?;
-        let clock = ClockConfig {
-            offset_nanos: table.or("offset", 0, Value::signed_duration_nanos),
-            drift_ppm: table.or("drift_ppm", 0, read_drift_ppm),
-        };
-        table.finish();
-        Some(clock)
+        clock_fields().read_table(value, "a clock", &ClockConfig::default())
     })
 }
 

@@ -1,15 +1,18 @@
-//! Reads the `disk` of a replica: what its operations take, what fits, and what a crash leaves.
+//! The `disk` of a replica: what its operations take, what fits, and what a crash leaves.
 
 use seedbed_sim::{
     CrashPolicy, DiskConfig, DiskTimes, Distribution, FailedSync, Shape, Span, Syncs,
 };
 
+use super::fields::{Fields, Form, duration, fields, integer, word};
+use super::model::Replica;
 use super::network::read_distribution;
-use super::reader::{Table, Value};
+use super::reader::Value;
+use super::write::{distribution, text};
 
-pub(super) const SYNCS: &[(&str, Syncs)] = &[("honest", Syncs::Honest), ("lying", Syncs::Lying)];
+const SYNCS: &[(&str, Syncs)] = &[("honest", Syncs::Honest), ("lying", Syncs::Lying)];
 
-pub(super) const FAILED_SYNCS: &[(&str, FailedSync)] = &[
+const FAILED_SYNCS: &[(&str, FailedSync)] = &[
     ("stays-visible", FailedSync::StaysVisible),
     ("reverts", FailedSync::Reverts),
 ];
@@ -18,61 +21,63 @@ pub(super) const FAILED_SYNCS: &[(&str, FailedSync)] = &[
 const BYTES_MIN: u64 = 4_096;
 
 /// A disk, and which of its latencies vary.
-pub(super) type Disk = (DiskConfig, DiskTimes);
+#[derive(Clone, PartialEq)]
+pub(super) struct Disk {
+    pub(super) config: DiskConfig,
+    pub(super) times: DiskTimes,
+}
 
-/// A disk as a value says, or as `standard` where it does not.
-pub(super) fn read(value: &Value<'_>, (standard, times): &Disk) -> Option<Disk> {
-    let table = value.table("a disk")?;
+impl Disk {
+    pub(super) fn of(replica: &Replica) -> Self {
+        Self {
+            config: replica.disk,
+            times: replica.disk_times.clone(),
+        }
+    }
+}
+
+pub(super) fn disk_fields() -> Fields<Disk> {
+    const LATENCY: &str = "duration or distribution";
     let usual = DiskConfig::default();
-    let (read_latency, read) = latency(
-        &table,
-        "read",
-        (standard.read_latency, &times.read),
-        usual.read_latency,
-    );
-    let (write_latency, write) = latency(
-        &table,
-        "write",
-        (standard.write_latency, &times.write),
-        usual.write_latency,
-    );
-    let (sync_latency, sync) = latency(
-        &table,
-        "sync",
-        (standard.sync_latency, &times.sync),
-        usual.sync_latency,
-    );
-    let disk = DiskConfig {
-        read_latency,
-        read_per_kib: table.or("read_per_kib", standard.read_per_kib, Value::duration),
-        write_latency,
-        write_per_kib: table.or("write_per_kib", standard.write_per_kib, Value::duration),
-        sync_latency,
-        sync_per_kib: table.or("sync_per_kib", standard.sync_per_kib, Value::duration),
-        crash: table.or("crash", standard.crash, |value| {
-            value.one_of(CrashPolicy::CATALOG)
-        }),
-        syncs: table.or("syncs", standard.syncs, |value| value.one_of(SYNCS)),
-        failed_sync: table.or("failed_sync", standard.failed_sync, |value| {
-            value.one_of(FAILED_SYNCS)
-        }),
-        capacity_bytes: table.or("capacity_bytes", standard.capacity_bytes, |value| {
-            value.integer(BYTES_MIN..=u64::MAX).map(Some)
-        }),
-        ..*standard
-    };
-    table.finish();
-    Some((disk, DiskTimes { read, write, sync }))
+    fields!(Disk {
+        /// The latency of a read.
+        read: latency(usual.read_latency) => (
+            |disk| Some((disk.config.read_latency, disk.times.read.clone())),
+            |disk, latency| (disk.config.read_latency, disk.times.read) = latency
+        ), values: LATENCY;
+        /// The latency of a write.
+        write: latency(usual.write_latency) => (
+            |disk| Some((disk.config.write_latency, disk.times.write.clone())),
+            |disk, latency| (disk.config.write_latency, disk.times.write) = latency
+        ), values: LATENCY;
+        /// The latency of a sync.
+        sync: latency(usual.sync_latency) => (
+            |disk| Some((disk.config.sync_latency, disk.times.sync.clone())),
+            |disk, latency| (disk.config.sync_latency, disk.times.sync) = latency
+        ), values: LATENCY;
+        /// The extra time for each KiB read.
+        read_per_kib: duration() => config.read_per_kib;
+        /// The extra time for each KiB written.
+        write_per_kib: duration() => config.write_per_kib;
+        /// The extra time for each KiB synced.
+        sync_per_kib: duration() => config.sync_per_kib;
+        /// Which unsynced data survives a crash.
+        crash: word(CrashPolicy::CATALOG) => config.crash;
+        /// Whether syncs can be trusted. `honest`: a completed sync makes the data durable.
+        /// `lying`: syncs take their usual time and succeed, but make nothing durable.
+        syncs: word(SYNCS) => config.syncs;
+        /// What reads return after a failed sync. `stays-visible`: the new data, which will never
+        /// be durable, as on ext4 and XFS. `reverts`: the last durable data, as on Btrfs.
+        failed_sync: word(FAILED_SYNCS) => config.failed_sync;
+        /// The size of the disk.
+        capacity_bytes: integer(BYTES_MIN..=u64::MAX).optional() => config.capacity_bytes,
+            default: "unlimited";
+    }, written_first: read write sync read_per_kib write_per_kib sync_per_kib capacity_bytes)
 }
 
 /// What a kind of operation takes: a duration, or a distribution, beside which the duration is `usual` and plays no part.
-fn latency(
-    table: &Table<'_>,
-    field: &'static str,
-    (standard, varies): (Span, &Option<Distribution>),
-    usual: Span,
-) -> (Span, Option<Distribution>) {
-    table.or(field, (standard, varies.clone()), |value| {
+fn latency(usual: Span) -> Form<(Span, Option<Distribution>)> {
+    let read = move |value: &Value<'_>| {
         if !value.is_table() {
             return value.duration().map(|span| (span, None));
         }
@@ -81,5 +86,9 @@ fn latency(
             Shape::Fixed(_) => (distribution.mean(), None),
             _ => (usual, Some(distribution)),
         })
+    };
+    Form::new(read, |latency| match latency {
+        (_, Some(varies)) => distribution(varies),
+        (span, None) => text::duration(*span),
     })
 }

@@ -1,4 +1,4 @@
-//! Reads on what a replica keeps its data, and how: `engine` and `maintenance`.
+//! On what a replica keeps its data, and how: `engine` and `maintenance`.
 //!
 //! Engines say themselves which settings they have, with their bounds; see [`Setting`].
 
@@ -6,9 +6,10 @@ use seedbed_protocols::storage::{
     self, EngineKind, EngineOptions, EngineSetup, Maintenance, Setting, SettingForm,
 };
 
+use super::fields::{Field, Fields, fields, flag, indexed, integer, word, word_or_table};
 use super::reader::{Table, Value};
-use super::reference::code;
 use super::reference::descriptions::FieldDoc;
+use super::write::{inline, text};
 
 /// The most entries between two slices of background work, or two checkpoints.
 pub(crate) const ENTRIES_MAX: u64 = 1_000_000_000;
@@ -23,7 +24,9 @@ pub(super) fn read_storage(table: &Table<'_>, template: &EngineSetup) -> EngineS
     EngineSetup {
         engine,
         options,
-        maintenance: table.or("maintenance", template.maintenance, read_maintenance),
+        maintenance: table.or("maintenance", template.maintenance, |value| {
+            maintenance_fields().read_table(value, "the maintenance", &Maintenance::default())
+        }),
     }
 }
 
@@ -41,10 +44,8 @@ fn read_engine(value: &Value<'_>) -> Option<(EngineKind, EngineOptions)> {
     let mut options = EngineOptions::default();
     for setting in kind.entry().settings {
         table.describe(|| document(setting, kind.entry().settings));
-        if let Some(value) = table.optional(setting.name) {
-            read_setting(&value, setting, &mut options);
-        }
     }
+    engine_fields(kind).read(&table, &mut options);
     table.finish();
     Some((kind, options))
 }
@@ -58,63 +59,78 @@ fn engines() -> Vec<(&'static str, EngineKind)> {
 /// The description and default of a setting. `all` are the settings of its engine.
 fn document(setting: &Setting, all: &[Setting]) -> FieldDoc {
     let mut options = EngineOptions::default();
-    let mut about = setting.about.to_owned();
+    let mut condition = String::new();
     if let Some((other, word)) = setting.goes_with
         && let Some(selector) = all.iter().find(|it| it.name == other)
         && let SettingForm::Word { words, set, .. } = selector.form
         && let Some(place) = words.iter().position(|it| *it == word)
     {
         set(&mut options, place);
-        about += &format!(". Only with `{other} = {}`", quoted_word(word));
+        condition = format!(" Only with `{other} = \"{word}\"`.");
     }
-    let default = match setting.form {
-        SettingForm::Number { get, .. } => get(&options).map(|it| it.to_string()),
-        SettingForm::Flag { get, .. } => Some(get(&options).to_string()),
-        SettingForm::Word { words, get, .. } => Some(quoted_word(words[get(&options)])),
-    };
-    FieldDoc::of_setting(setting.name, &about, default.as_deref().map(code))
+    let mut doc = field(setting).doc(&options);
+    doc.about += &condition;
+    doc
 }
 
-fn read_setting(value: &Value<'_>, setting: &Setting, options: &mut EngineOptions) {
-    match setting.form {
+fn engine_fields(kind: EngineKind) -> Fields<EngineOptions> {
+    Fields {
+        list: kind.entry().settings.iter().map(field).collect(),
+        written_first: &[],
+    }
+}
+
+fn field(setting: &Setting) -> Field<EngineOptions> {
+    let Setting { name, about, .. } = *setting;
+    let mut field = match setting.form {
         SettingForm::Number { min, max, get, set } => {
-            if get(options).is_none()
-                && let Some((other, word)) = setting.goes_with
-            {
-                value.out_of_place(&format!("it goes with `{other} = {}`", quoted_word(word)));
-            } else if let Some(number) = value.integer(min..=max) {
-                set(options, number);
-            }
+            Field::new(name, about, integer(min..=max), get, set)
         }
-        SettingForm::Flag { set, .. } => {
-            if let Some(flag) = value.boolean() {
-                set(options, flag);
-            }
+        SettingForm::Flag { get, set } => {
+            Field::new(name, about, flag(), move |it| Some(get(it)), set)
         }
-        SettingForm::Word { words, set, .. } => {
-            let places: Vec<(&str, usize)> = words.iter().copied().zip(0..).collect();
-            if let Some(place) = value.one_of(&places) {
-                set(options, place);
-            }
+        SettingForm::Word { words, get, set } => {
+            let form = word(&indexed(words));
+            Field::new(name, about, form, move |it| Some(get(it)), set)
         }
-    }
-}
-
-fn quoted_word(word: &str) -> String {
-    format!("\"{word}\"")
-}
-
-fn read_maintenance(value: &Value<'_>) -> Option<Maintenance> {
-    let table = value.table("the maintenance")?;
-    let standard = Maintenance::default();
-    let maintenance = Maintenance {
-        every_entries: table.or("every_entries", standard.every_entries, |value| {
-            value.integer(1..=ENTRIES_MAX).map(Some)
-        }),
-        slice_bytes: table.or("slice_bytes", standard.slice_bytes, |value| {
-            value.integer(1..=SLICE_BYTES_MAX)
-        }),
     };
-    table.finish();
-    Some(maintenance)
+    let refusal = |(other, word)| format!("it goes with `{other} = \"{word}\"`");
+    field.refusal = setting.goes_with.map(refusal);
+    field
+}
+
+pub(super) fn maintenance_fields() -> Fields<Maintenance> {
+    fields!(Maintenance {
+        /// How many entries are applied between two slices.
+        every_entries: integer(1..=ENTRIES_MAX).optional() => every_entries,
+            default: "at each checkpoint";
+        /// Roughly how many bytes a slice reads and writes.
+        slice_bytes: integer(1..=SLICE_BYTES_MAX) => slice_bytes;
+    })
+}
+
+/// Writes the engine and its maintenance, if they differ from those of `template`.
+pub(super) fn write_storage(
+    table: &mut text::Table,
+    storage: &EngineSetup,
+    template: &EngineSetup,
+) {
+    let EngineSetup {
+        engine,
+        options,
+        maintenance,
+    } = storage;
+    if (engine, options) != (&template.engine, &template.options) {
+        let settings = engine_fields(*engine).changes(options, &EngineOptions::default());
+        let kind = text::quoted(engine.name());
+        table.plain("engine", word_or_table(kind, settings));
+    }
+    table.unless("maintenance", maintenance, &template.maintenance, |it| {
+        let (fields, standard) = (maintenance_fields(), Maintenance::default());
+        if *it == standard {
+            inline(&fields.write(it, |_| true))
+        } else {
+            inline(&fields.changes(it, &standard))
+        }
+    });
 }

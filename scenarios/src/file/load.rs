@@ -1,15 +1,19 @@
 //! Reads `[[load]]`: the operations that are generated.
 
+use std::mem::discriminant;
+
 use seedbed_sim::{ClockConfig, Span, Zipf};
 
 use super::cluster::{self, ClientDefaults};
 use super::diagnostic::Problem;
+use super::fields::{Fields, Form, fields, integer, word};
 use super::level::LevelRules;
 use super::model::{Arrivals, Client, Keys, Load, Protocol, Spacing, Spelling, Writes, node_id};
 use super::names::{Named, Names};
 use super::near::quoted;
 use super::reader::{Table, Value};
 use super::script::{read_moment, refuse_data_types};
+use super::write::{number, text};
 use super::{CLIENTS_MAX, LOAD_BYTES_MAX, LOAD_OPERATIONS_MAX, LOADS_MAX};
 use crate::families::read_statements;
 use crate::workload::Popularity;
@@ -28,7 +32,7 @@ const SPACINGS: &[(&str, Spacing)] = &[
 ];
 
 /// Each as it is where a file says no more: with YCSB's exponent.
-pub(super) const KEY_DISTRIBUTIONS: &[(&str, Popularity)] = &[
+const KEY_DISTRIBUTIONS: &[(&str, Popularity)] = &[
     ("uniform", Popularity::Uniform),
     ("zipf", Popularity::Zipf { exponent: 0.99 }),
     ("scattered", Popularity::Scattered { exponent: 0.99 }),
@@ -36,7 +40,7 @@ pub(super) const KEY_DISTRIBUTIONS: &[(&str, Popularity)] = &[
     ("in-turn", Popularity::InTurn),
 ];
 
-pub(super) const SPELLINGS: &[(&str, Spelling)] = &[
+const SPELLINGS: &[(&str, Spelling)] = &[
     ("plain", Spelling::Plain),
     ("ordered", Spelling::Ordered),
     ("hashed", Spelling::Hashed),
@@ -58,6 +62,79 @@ const VALUE_BYTES_MAX: u32 = 64 * 1024;
 
 const PREFIX_BYTES_MAX: usize = 64;
 
+/// The shares of a load's operations. A load with `statements` has none.
+pub(super) fn mix_fields() -> Fields<Load> {
+    fields!(Load {
+        /// The share of reads.
+        reads_percent: integer(0..=100) => reads_percent;
+        /// The share of deletes. The remaining operations are writes.
+        deletes_percent: integer(0..=100) => deletes_percent;
+        /// The share of reads that ask for a key that is never written: a real key with a dot
+        /// appended, which sorts between two real keys.
+        missing_percent: integer(0..=100) => missing_percent;
+    })
+}
+
+/// The plain fields that every load has.
+pub(super) fn load_fields() -> Fields<Load> {
+    fields!(Load {
+        /// The length of written values. They are padded with dots, which reports and the lab do
+        /// not show.
+        value_bytes: integer(0..=VALUE_BYTES_MAX) => value_bytes;
+    })
+}
+
+pub(super) fn key_fields() -> Fields<Keys> {
+    let prefix = Form::new(
+        |value| value.text(PREFIX_BYTES_MAX).map(str::to_owned),
+        |prefix| text::quoted(prefix),
+    );
+    fields!(Keys {
+        /// How keys are chosen.
+        distribution: word(KEY_DISTRIBUTIONS)
+            => (listed_distribution, |keys, distribution| keys.distribution = distribution);
+        /// The number of keys.
+        count: integer(1..=KEYS_MAX) => count;
+        /// The skew of `zipf`, `scattered` and `latest`.
+        exponent: Form::new(read_exponent, |it| number(*it)) => (
+            |keys| keys.distribution.clone().exponent().copied(),
+            |keys, new| keys.distribution.exponent().into_iter().for_each(|it| *it = new)
+        ), default: "`0.99`",
+            refusal: "these keys have none; it goes with `zipf`, `scattered` and `latest`";
+        /// How the number is written, which decides how keys sort. `plain`: `k10` sorts before
+        /// `k9`. `ordered`: with leading zeros, so `in-turn` writes in sorted order. `hashed`:
+        /// consecutive keys sort far apart.
+        spelling: word(SPELLINGS) => spelling;
+        /// The text before each key's number.
+        prefix: prefix => prefix;
+    }, written_first: count)
+}
+
+/// A load with the defaults of its plain fields, which depend on whether it has `statements`.
+pub(super) fn standard(statements: Vec<String>) -> Load {
+    Load {
+        name: String::new(),
+        clients: 0..0,
+        arrivals: Arrivals::Closed { think: Span::ZERO },
+        start: Span::ZERO,
+        end: Span::ZERO,
+        operations: 0,
+        keys: Keys {
+            prefix: "k".to_owned(),
+            count: 1_000,
+            distribution: Popularity::Uniform,
+            spelling: Spelling::Plain,
+        },
+        reads_percent: if statements.is_empty() { 50 } else { 0 },
+        deletes_percent: 0,
+        missing_percent: 0,
+        level: None,
+        writes: Writes::Put,
+        value_bytes: 100,
+        statements,
+    }
+}
+
 /// Reads the loads, and puts their clients after those that are there. `before` other nodes come before all clients.
 pub(super) fn read_loads(
     root: &Table<'_>,
@@ -76,18 +153,21 @@ pub(super) fn read_loads(
         let statements = table.or("statements", Vec::new(), |value| {
             read_statements(value, protocol)
         });
-        let (reads_percent, deletes_percent, missing_percent) = read_mix(&table, &statements);
-        let level = levels.read(&table);
-        let writes = table.or("writes", Writes::Put, |value| {
-            read_writes(value, protocol, deletes_percent, &statements)
+        let mut load = standard(statements);
+        read_mix(&table, &mut load);
+        load.level = levels.read(&table);
+        load.writes = table.or("writes", load.writes, |value| {
+            read_writes(value, protocol, load.deletes_percent, &load.statements)
         });
-        let keys = table.or("keys", standard_keys(), read_keys);
-        let value_bytes = table.or("value_bytes", 100, |value| value.small(0..=VALUE_BYTES_MAX));
+        load.keys = table.or("keys", load.keys.clone(), |value| {
+            key_fields().read_table(value, "a set of keys", &load.keys)
+        });
+        load_fields().read(&table, &mut load);
         let Some(kind) = kind else {
             // Nobody knows which other fields there are.
             continue;
         };
-        let (arrivals, operations) = read_arrivals(&table, kind, start, end, value_bytes);
+        let (arrivals, operations) = read_arrivals(&table, kind, start, end, load.value_bytes);
         loads.push(Load {
             name,
             clients: first..clients.len(),
@@ -95,14 +175,7 @@ pub(super) fn read_loads(
             start,
             end,
             operations,
-            keys,
-            reads_percent,
-            deletes_percent,
-            missing_percent,
-            level,
-            writes,
-            value_bytes,
-            statements,
+            ..load
         });
         table.finish();
     }
@@ -188,35 +261,31 @@ pub(super) fn read_end(value: &Value<'_>, start: Span, duration: Span) -> Option
     Some(end)
 }
 
-fn read_mix(table: &Table<'_>, statements: &[String]) -> (u32, u32, u32) {
-    if !statements.is_empty() {
-        for field in ["reads_percent", "deletes_percent", "missing_percent"] {
-            if let Some(value) = table.optional(field) {
+fn read_mix(table: &Table<'_>, load: &mut Load) {
+    if !load.statements.is_empty() {
+        for field in mix_fields().list {
+            if let Some(value) = table.optional(field.name) {
                 value.out_of_place("the load executes its `statements`, and does nothing else");
             }
         }
-        return (0, 0, 0);
+        return;
     }
-    let percent = |value: &Value<'_>| value.small(0..=100);
-    let reads = table.or("reads_percent", 50, percent);
-    let deletes = table.or("deletes_percent", 0, |value| {
-        let deletes = percent(value)?;
-        if reads + deletes > 100 {
-            let message = format!("is {deletes}, and with {reads} % reads that is above 100 %");
-            value.wrong(&message, |problem| {
-                problem.expected(format!("at most {}", 100 - reads))
-            });
-        }
-        Some(deletes)
-    });
-    let missing = table.or("missing_percent", 0, |value| {
-        let missing = percent(value)?;
-        if missing > 0 && reads == 0 {
-            value.out_of_place("the load reads nothing");
-        }
-        Some(missing)
-    });
-    (reads, deletes, missing)
+    mix_fields().read(table, load);
+    let (reads, deletes) = (load.reads_percent, load.deletes_percent);
+    if reads + deletes > 100
+        && let Some(value) = table.optional("deletes_percent")
+    {
+        let message = format!("is {deletes}, and with {reads} % reads that is above 100 %");
+        value.wrong(&message, |problem| {
+            problem.expected(format!("at most {}", 100 - reads))
+        });
+    }
+    if load.missing_percent > 0
+        && reads == 0
+        && let Some(value) = table.optional("missing_percent")
+    {
+        value.out_of_place("the load reads nothing");
+    }
 }
 
 /// Reads what writes do to their keys.
@@ -240,48 +309,15 @@ fn read_writes(
     Some(writes)
 }
 
-fn standard_keys() -> Keys {
-    Keys {
-        prefix: "k".to_owned(),
-        count: 1_000,
-        distribution: Popularity::Uniform,
-        spelling: Spelling::Plain,
-    }
+/// The distribution as its word alone gives it, with the default exponent.
+fn listed_distribution(keys: &Keys) -> Option<Popularity> {
+    let mut listed = KEY_DISTRIBUTIONS.iter().map(|(_, it)| *it);
+    listed.find(|it| discriminant(it) == discriminant(&keys.distribution))
 }
 
-fn read_keys(value: &Value<'_>) -> Option<Keys> {
-    let table = value.table("a set of keys")?;
-    let standard = standard_keys();
-    let mut distribution = table.or("distribution", standard.distribution, |value| {
-        value.one_of(KEY_DISTRIBUTIONS)
-    });
-    let count = table.or("count", standard.count, |value| value.small(1..=KEYS_MAX));
-    if let Some(value) = table.optional("exponent") {
-        match distribution.exponent() {
-            Some(exponent) => *exponent = read_exponent(&value, count).unwrap_or(*exponent),
-            None => value.out_of_place(
-                "these keys have none; it goes with `zipf`, `scattered` and `latest`",
-            ),
-        }
-    }
-    let spelling = table.or("spelling", standard.spelling, |value| {
-        value.one_of(SPELLINGS)
-    });
-    let prefix = table.or("prefix", standard.prefix, |value| {
-        value.text(PREFIX_BYTES_MAX).map(str::to_owned)
-    });
-    table.finish();
-    Some(Keys {
-        prefix,
-        count,
-        distribution,
-        spelling,
-    })
-}
-
-fn read_exponent(value: &Value<'_>, count: u32) -> Option<f64> {
+fn read_exponent(value: &Value<'_>) -> Option<f64> {
     let exponent = value.number()?;
-    if let Err(error) = Zipf::new(u64::from(count), exponent) {
+    if let Err(error) = Zipf::new(1, exponent) {
         value.wrong(
             &format!("is not a valid Zipf distribution: {error}"),
             |problem| problem.expected(format!("a number from 0 to {}", Zipf::EXPONENT_MAX)),

@@ -11,194 +11,45 @@
 //! The bounds do not make every run a small one: a thousand replicas under the heaviest load fill a machine.
 //!
 //! ```toml
-//! schema = 1                       # of this format; a file from the future is refused
+//! schema = 1
 //! title = "Reading your own writes from a lagging follower"
-//! chapter = "DDIA chapter 5, figure 5-3"            # optional, as is whatever is marked so below
-//! teaches = "What a user should expect …"           # optional
-//! try = "Set routing to leader and run it again."   # optional
-//! duration = "2s"                  # then everything heals, and
-//! settle = "10s"                   # the cluster has so long to converge (optional: 10 s)
+//! duration = "2s"
 //!
 //! [cluster]
-//! protocol = "single-leader"       # or tables: see below
-//! leader = "leader"                # optional: the first replica
-//! routing = "any-follower"         # where clients read: leader (default), or as below
-//! client_timeout = "1s"            # optional: 1 s; then a client gives up, and nobody knows whether the operation happened
-//! heartbeat = "50ms"               # optional: 50 ms
-//! # election = { timeout = "500ms", phi = 8 } # replicas elect their leader, and another when it was silent for so long;
-//!                                  # with pre_vote = true they ask first whether they could win
-//! acknowledgement = "asynchronous" # optional; or "majority", "all", "any", "first"; or { wait = "any", count = 1,
-//!                                  # of = ["follower-1"], level = "durable", commit = "when-confirmed", fall_back_after = "10s" };
-//!                                  # when one of `of` leads, it waits for any of the others
-//! dependencies = false             # optional; values are stored with what their writers had seen, for readers with a token
-//! # retention = { keep = "slots", at_most_bytes = 65536, segment_bytes = 16384 }  # or "entries" or "bytes", with a `count`;
-//!                                  # if left out, replicas keep all of their logs
-//! # setup = "snapshot"             # how a replica is set up that lacks what no log has any more; or "copy-files", wrongly
-//! # rewound = "park"               # what an old leader has that the new one lacks is kept beside its log; or "discard" (default)
-//! # protocol = "chain"             # has neither leader nor routing, but
-//! # reads = "anywhere"             # who answers reads: tail (default), anywhere, relaxed, { kind = "relaxed", versions = 1 }
-//! # reads = "quorum"                # with an election: how the leader makes sure that it leads; or lease, or local (default)
-//! sites = ["eu", "us"]             # optional; links and partitions can name them
-//! checkpoint_entries = 1024        # optional: 1,024; after so many applied entries a replica makes its engine durable, and
-//!                                  # whatever is kept of its log, it keeps what came later
-//! engine = "log"                   # optional, as are these; each [[node]] may say otherwise. With settings:
-//!                                  # { kind = "lsm", memtable_bytes = 4096, bloom_bits_per_key = 0 }
-//! maintenance = { every_entries = 64, slice_bytes = 4096 }  # the engine's own work: a slice with each checkpoint, of 256 KiB
-//! apply = { takes = "2ms", workers = 4, order = "log" }  # how long followers take to apply an entry (no time), how many at a
-//!                                  # time (1), and how they show (or order = "done"); { delay = "1h" }: late on purpose;
-//!                                  # { long_reads = "hold-apply" }: not while somebody reads for long, or
-//!                                  # { cancel_after = "1s" }: then the read is cancelled; default: "snapshot"
-//! service_time = "20us"            # for each handler, besides the disk: 20 µs
-//! inbox = 1024                     # what more arrives at once is dropped: 1,024
-//! disk = { read = "80us", write = "2us", sync = "200us" }   # each may be a distribution, as `delay` below;
-//!                                  # also read_per_kib, write_per_kib, sync_per_kib;
-//!                                  # capacity_bytes; crash = "drop" (or another policy), syncs = "honest" (or lying),
-//!                                  # failed_sync = "stays-visible" (or reverts)
+//! protocol = "single-leader"
+//! replicas = 3
+//! routing = "any-follower"
 //!
-//! [[node]]                         # a replica; or, above, replicas = 3 for leader, follower-1 and follower-2
-//! name = "leader"
-//! site = "eu"                      # optional
-//! clock = { offset = "3ms", drift_ppm = 50 }                # optional
-//!
-//! [[node]]
-//! name = "follower-1"
-//! site = "us"
-//! # may_lead = false               # optional: true; it votes and confirms, and never comes to lead
-//! # upstream = "follower-2"        # optional: whom it follows, if not the leader; or { node = "follower-2", leave_after = "500ms" }
-//!
-//! # [[partition]]                  # without any, all replicas have all keys; else each replica is in one,
-//! # name = "m-to-z"                # with a leader of its own (and [cluster] names none)
-//! # from = "m"                     # its keys begin here, and go on to the next one's; the first has no `from`
-//! # replicas = ["leader-2", "follower-2"]           # the first leads
-//!
-//! [[service]]                      # optional: a node that is neither a replica nor a client
-//! name = "arbiter"
-//! kind = "arbiter"                 # watches the leader, and appoints another (in the place of `election`)
-//! timeout = "500ms"                # when it was silent for so long,
-//! phi = 8                          # and for longer than usual, as seldom as once in 10 to the power of 8 (optional):
-//! choose = "furthest"              # optional; or first: whom it appoints, of those that answer: half of the replicas at least,
-//!                                  # and as many more as it takes for one of them to have whatever was acknowledged
-//!                                  # (not with `fall_back_after`, since then the leader alone may have it)
-//! lag_max = "1s"                   # optional: nobody who is further behind
-//! site = "eu"                      # optional; clock too
-//!
-//! # [[service]]                    # a chain needs one:
-//! # name = "master"
-//! # kind = "master"                # takes out of the chain
-//! # timeout = "500ms"              # who was silent for so long
-//! # lease = "400ms"                # optional: four fifths of that; for so long a replica answers reads unheard
-//!
-//! [[client]]                       # a user's session, for scripted steps
+//! [[client]]
 //! name = "phone"
-//! user = "1234"                    # optional: as its name
-//! routing = "leader"               # optional; site and clock too
-//!
-//! [network]                        # optional: 1 ms, without loss, connections
-//! # preset = "five-regions"        # sites and the delays between them; or one-rack, three-zones
-//! # matrix = { sites = ["eu", "us"], delays = [["250us", "40ms"], ["42ms", "250us"]] }   # from a row to a column
-//! delay = "5ms"                    # or { distribution = "log-normal", median = "5ms", sigma = 0.2, plus = "1ms" }
-//! loss_per_million = 1000
-//! kind = "fifo"                    # or datagram
-//! retransmit_after = "200ms"
-//! duplicate_per_million = 0        # of datagrams; these, too, are nothing when left out
-//! corrupt_per_million = 0
-//! reorder_per_million = 100
-//! reorder_by = "10ms"              # how long a message is held back that others overtake: 10 ms
-//! correlation_per_million = 250000 # a message meets what the one before met: bursts
-//! rate_bytes_per_second = 125000   # or "unlimited" (as if left out); what comes faster waits,
-//! queue_bytes = 65536              # so many bytes at most: 65,536
-//!
-//! [[link]]                         # the last that fits holds; what it leaves out is as in [network]
-//! between = ["eu", "us"]           # nodes or sites, both directions; or from = "eu", to = "us" for one
-//! delay = "40ms"
-//!
-//! [[step]]                         # a client has one operation open at a time: a step waits for the one before
-//! name = "comment"                 # optional: for others to come after
-//! at = "10ms"                      # or: after = "previous" (or a name), delay = "5ms"
-//! client = "phone"
-//! do = "put"                       # or get, delete; or execute, with tables
-//! key = "55555"
-//! value = "Sounds good!"           # of a put; unique for the key, so that a read names its write
 //!
 //! [[step]]
-//! after = "comment"
+//! at = "10ms"
+//! client = "phone"
+//! do = "put"
+//! key = "55555"
+//! value = "Sounds good!"
+//!
+//! [[step]]
+//! after = "previous"
 //! client = "phone"
 //! do = "get"
 //! key = "55555"
-//! replica = "follower-1"           # optional: ask this one, whatever the routing
-//! takes = "2s"                     # optional, of a get: how long a replica is at it, as with a report
-//! times = 24                       # optional: the same again and again,
-//! every = "10ms"                   # at this distance
+//! times = 24
+//! every = "10ms"
 //!
-//! [[load]]                         # generated operations
-//! name = "readers"                 # its clients are readers-1, readers-2 …
-//! kind = "open"                    # at a rate of its own; or closed: each client waits for its answer,
-//!                                  # then for `think`, a duration (optional: none)
-//! clients = 16                     # optional: 16
-//! site = "eu"                      # optional: where they stand, and
-//! routing = "leader"               # where they read: as [cluster] says
-//! rate_per_second = 200            # open only
-//! arrivals = "exponential"         # open only, optional; or even
-//! start = "0s"                     # optional, as is all of the rest
-//! end = "2s"
-//! operations = 500
-//! keys = { count = 1000, distribution = "zipf", exponent = 0.99, prefix = "k", spelling = "plain" }
-//!                                  # or uniform, scattered, latest, in-turn; spelt ordered or hashed
-//! reads_percent = 80               # 50
-//! deletes_percent = 0
-//! missing_percent = 0              # so many of a hundred reads ask for a key that nobody writes
-//! value_bytes = 100
-//!
-//! [[switchover]]                   # optional: another replica is to lead, as planned,
-//! at = "1s"                        # by the clock of whoever leads then
-//! to = "follower-1"
-//!
-//! [[fault]]
-//! at = "100ms"
-//! until = "600ms"                  # optional: until the scenario ends
-//! kind = "crash"                   # with what goes with it, as below
-//! node = "follower-1"
-//!
-//! [[nemesis]]                      # faults that each seed draws anew
-//! name = "storm"                   # optional: nemesis-1, nemesis-2 …; its draws are named by it
-//! faults = ["crash", "partition"]  # kinds of fault, or "all"
-//! rate_per_minute = { from = 6, to = 60 }           # or one number; a range is drawn from once for a seed
-//! lasts = { from = "10ms", to = "2s" }              # or one duration; a range is drawn from for each fault
-//! targets = ["follower-1", "eu"]   # optional: all replicas
-//! at_most = 2                      # optional: 1; how many of its faults hold at a time
-//! swarm = true                     # optional: false; each seed draws which of the kinds are on
-//! start = "1s"                     # optional, as is `end`
-//!
-//! [[message]]                      # what becomes of one message, in the place of what its link draws
-//! from = "leader"
-//! to = "follower-1"
-//! kind = "append"                  # what the protocol calls it
-//! number = 3                       # optional: 1; how many-th of its kind on this link,
-//! after = "350ms"                  # optional: of those that leave then or later
-//! fate = "delay"                   # it travels for so long: `by`
-//! by = "2s"                        # (or `lose`; `hold` until an instant, `until`; `duplicate`, again after `by`)
-//!
-//! [[change]]                       # a change to the running cluster
-//! at = "700ms"
-//! set = ["heartbeat=20ms"]         # or `lift` a fault, or decide the fate of a `message` in flight
+//! [[load]]
+//! name = "readers"
+//! kind = "open"
+//! rate_per_second = 200
 //!
 //! [[expect]]
-//! check = "read-your-writes-in-real-time"       # or any other of the checkers
-//! verdict = "violated"             # or holds
-//!
-//! [[expect]]
-//! measure = "write-amplification"  # a number instead: any of the measures in `bounds`
-//! node = "leader"                  # of a replica; or `operation` and `load`, both optional, or nothing
-//! at_least = 3.0                   # in the measure's unit; one of the two at least
-//! at_most = 8.0
-//! times_that_of = "follower-1"     # optional: times what is measured at that replica
-//!
-//! [[suggestion]]                   # optional: a change that the lab offers
-//! title = "Read from the leader"
-//! set = ["routing=leader"]
+//! check = "read-your-writes-in-real-time"
+//! verdict = "violated"
 //! ```
 //!
 //! The book's scenario reference lists every field. Its tables come from [`mod@reference`].
+//! [`mod@fields`] explains how to add one.
 //!
 //! Parsing takes text and opens no file. The other way, [`write()`] makes the text of a file of a scenario.
 
@@ -214,8 +65,10 @@ pub(crate) mod duration;
 pub mod edit;
 pub(crate) mod engine;
 mod fault;
+pub(crate) mod fields;
 mod format;
 pub(crate) mod level;
+mod link;
 mod load;
 mod message;
 pub mod model;

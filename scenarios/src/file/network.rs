@@ -1,17 +1,12 @@
 //! Reads `[network]`, `[[link]]`, and the distributions of delays.
 
-use seedbed_sim::{
-    Distribution, DistributionError, Impairments, LinkKind, LinkRule, LinkSpec, NetworkSpec,
-    NodeId, Rate, Span,
-};
+use seedbed_sim::{Distribution, DistributionError, LinkRule, LinkSpec, NetworkSpec, NodeId, Span};
 use toml::de::DeTable;
 
 use super::diagnostic::Problems;
 use super::names::Names;
 use super::reader::{Table, Value};
-use super::{LINKS_MAX, ScenarioErrors, settings, sites, syntax_problem};
-
-const KINDS: &[(&str, LinkKind)] = &[("fifo", LinkKind::Fifo), ("datagram", LinkKind::Datagram)];
+use super::{LINKS_MAX, ScenarioErrors, link, settings, sites, syntax_problem};
 
 /// Makes a distribution of what its table says; `None` where a parameter is missing or wrong.
 type ReadShape = fn(&Table<'_>) -> Option<Result<Distribution, DistributionError>>;
@@ -57,14 +52,11 @@ const TABLE_POINTS_MAX: usize = 1_000;
 /// How many bytes may wait before a link of limited rate where a file does not say.
 pub(super) const QUEUE_BYTES: u64 = 64 * 1024;
 /// The greatest rate and the longest queue.
-const BYTES_MAX: u64 = 1_000_000_000_000;
-/// How long a message is held back where a file does not say.
-pub(super) const REORDER_BY: Span = Span::from_millis(10);
+pub(super) const BYTES_MAX: u64 = 1_000_000_000_000;
 
 /// Reads all links.
 pub(super) fn read(root: &Table<'_>, names: &Names) -> NetworkSpec {
-    let delay = Distribution::fixed(Span::from_millis(1)).expect("within what is allowed");
-    let standard = LinkSpec::fifo(delay);
+    let standard = link::standard();
     let mut rules = Vec::new();
     let default = root.or("network", standard.clone(), |value| {
         let table = value.table("the network")?;
@@ -73,7 +65,7 @@ pub(super) fn read(root: &Table<'_>, names: &Names) -> NetworkSpec {
             delay: preset.map_or_else(|| standard.delay.clone(), sites::Preset::within),
             ..standard.clone()
         };
-        let link = read_link(&table, &standard);
+        let link = link::read(&table, &standard);
         if let Some(preset) = preset {
             rules.extend(preset.matrix().rules(&link, names));
         }
@@ -84,7 +76,7 @@ pub(super) fn read(root: &Table<'_>, names: &Names) -> NetworkSpec {
         Some(link)
     });
     for table in root.tables("link", "a link", LINKS_MAX) {
-        let spec = read_link(&table, &default);
+        let spec = link::read(&table, &default);
         match read_ends(&table, names) {
             Some(Ends::Between(one, other)) => {
                 rules.push(LinkRule {
@@ -173,74 +165,6 @@ fn read_between(between: &Value<'_>, names: &Names) -> Option<Ends> {
 
 fn is_one_node(one: &[NodeId], other: &[NodeId]) -> bool {
     one.len() == 1 && one == other
-}
-
-fn read_link(table: &Table<'_>, standard: &LinkSpec) -> LinkSpec {
-    let delay = table.optional("delay");
-    let delay = delay.and_then(|value| read_distribution(&value));
-    LinkSpec {
-        delay: delay.unwrap_or_else(|| standard.delay.clone()),
-        loss_per_million: table.or("loss_per_million", standard.loss_per_million, |value| {
-            value.small(0..=1_000_000)
-        }),
-        kind: table.or("kind", standard.kind, |value| value.one_of(KINDS)),
-        retransmit_after: table.or("retransmit_after", standard.retransmit_after, |value| {
-            value.positive_duration()
-        }),
-        impairments: read_impairments(table, standard.impairments),
-    }
-}
-
-fn read_impairments(table: &Table<'_>, standard: Impairments) -> Impairments {
-    let chance = |field, standard| {
-        table.or(field, standard, |value: &Value<'_>| {
-            value.small(0..=1_000_000)
-        })
-    };
-    let reorder_per_million = chance("reorder_per_million", standard.reorder_per_million);
-    let usual_by = if standard.reorder_per_million > 0 {
-        standard.reorder_by
-    } else {
-        REORDER_BY
-    };
-    let reorder_by = table.optional("reorder_by");
-    if let (Some(value), 0) = (&reorder_by, reorder_per_million) {
-        value.out_of_place("no message is held back: `reorder_per_million` is 0");
-    }
-    let reorder_by = reorder_by.and_then(|value| value.positive_duration());
-    let rate = table.or("rate_bytes_per_second", standard.rate, |value| {
-        if value.is_text() {
-            return value.one_of(&[("unlimited", None)]);
-        }
-        let bytes_per_second = read_rate(value)?;
-        let queue_bytes = standard.rate.map_or(QUEUE_BYTES, |rate| rate.queue_bytes);
-        Some(Some(Rate {
-            bytes_per_second,
-            queue_bytes,
-        }))
-    });
-    let queue = table.optional("queue_bytes");
-    if let (Some(value), None) = (&queue, rate) {
-        value.out_of_place("nothing waits: there is no `rate_bytes_per_second`");
-    }
-    let queue_bytes = queue.and_then(|value| value.integer(0..=BYTES_MAX));
-    Impairments {
-        duplicate_per_million: chance("duplicate_per_million", standard.duplicate_per_million),
-        corrupt_per_million: chance("corrupt_per_million", standard.corrupt_per_million),
-        reorder_per_million,
-        reorder_by: match reorder_per_million {
-            0 => Span::ZERO,
-            _ => reorder_by.unwrap_or(usual_by),
-        },
-        correlation_per_million: chance(
-            "correlation_per_million",
-            standard.correlation_per_million,
-        ),
-        rate: rate.map(|rate| Rate {
-            queue_bytes: queue_bytes.unwrap_or(rate.queue_bytes),
-            ..rate
-        }),
-    }
 }
 
 /// Reads how many bytes pass in a second.

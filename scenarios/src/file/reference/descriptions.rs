@@ -1,9 +1,11 @@
-//! Descriptions of the fields that no protocol or engine declares, loaded from the two `fields.toml` files.
+//! Descriptions of the fields that no protocol or engine declares. They come from the two
+//! `fields.toml` files and from the [declarations](mod@crate::file::fields) of plain fields.
 //!
 //! ```toml
 //! [link]                  # the name that a page of the book uses
 //! table = "a link"        # the name that the reader uses
 //! extends = "network"     # optional: where its other fields are described
+//! order = ["from", "to"]  # optional: the first rows of the page, declared fields included
 //! [link.fields]           # in the order of the page
 //! to = "The receiver."
 //! delay = { about = "The delay.", default = '`"1ms"`', values = "duration or distribution" }
@@ -20,6 +22,10 @@
 //! also holds for the settings that protocols and engines declare. A test fails if a value has no explanation.
 
 use toml_edit::{DocumentMut, Item, Value};
+
+use crate::file::fields::rank;
+use crate::file::model::Replica;
+use crate::file::{apply, cluster, disk, engine, link, load};
 
 const SOURCES: [&str; 2] = [
     include_str!("fields.toml"),
@@ -103,7 +109,7 @@ impl Descriptions {
             table: text(item, "table").expect("each entry names its table"),
             extends: text(item, "extends"),
             examples: item.get("examples").map(read_fields).unwrap_or_default(),
-            fields: read_fields(&item["fields"]),
+            fields: rows(name, item),
             words: entries(item.get("words"))
                 .map(|(field, words)| (field.to_owned(), read_fields(words)))
                 .collect(),
@@ -154,6 +160,43 @@ impl Descriptions {
         let doc = self.0.iter().find(|doc| doc.table == table)?;
         let own = doc.fields.iter().find(|it| it.name == field);
         own.or_else(|| self.field(&self.named(doc.extends.as_ref()?)?.table, field))
+    }
+}
+
+/// All fields of a table, by its name in the book, in the order of its page.
+fn rows(name: &str, table: &Item) -> Vec<FieldDoc> {
+    let mut rows = table.get("fields").map(read_fields).unwrap_or_default();
+    rows.extend(declared(name));
+    let order = table.get("order").and_then(Item::as_array);
+    let order: Vec<&str> = order
+        .into_iter()
+        .flatten()
+        .filter_map(Value::as_str)
+        .collect();
+    for field in &order {
+        assert!(rows.iter().any(|it| it.name == *field), "{name}.{field}");
+    }
+    rows.sort_by_key(|row| rank(&order, &row.name));
+    rows
+}
+
+/// The declared fields of a table, by its name in the book.
+fn declared(name: &str) -> Vec<FieldDoc> {
+    let (replica, load) = (Replica::standard(), load::standard(Vec::new()));
+    match name {
+        "node" => [cluster::node_fields(), cluster::replica_fields()]
+            .map(|it| it.docs(&replica))
+            .concat(),
+        "clock" => cluster::clock_fields().docs(&replica.clock),
+        "apply" => apply::apply_fields().docs(&replica.apply),
+        "maintenance" => engine::maintenance_fields().docs(&replica.storage.maintenance),
+        "disk" => disk::disk_fields().docs(&disk::Disk::of(&replica)),
+        "load" => [load::mix_fields(), load::load_fields()]
+            .map(|it| it.docs(&load))
+            .concat(),
+        "keys" => load::key_fields().docs(&load.keys),
+        "network" => link::link_fields().docs(&link::standard()),
+        _ => Vec::new(),
     }
 }
 

@@ -2,12 +2,12 @@
 //!
 //! ```text
 //!   the reader               fields, types, ranges, what is required ─┐    ┌─► JSON Schema
-//!   declared settings        descriptions and defaults ───────────────┼────┤
+//!   declarations             descriptions and defaults ───────────────┼────┤
 //!   fields.toml              the same, for all other fields ──────────┘    └─► these tables
 //! ```
 //!
-//! A new setting of a protocol or engine, a new check and a new measure appear in the book without further work. Any other new field
-//! needs a line in a `fields.toml` ([`descriptions`]); a test fails until it has one.
+//! A new setting of a protocol or engine, a new check and a new measure appear in the book without further work. So does a
+//! [plain field](mod@super::fields). Any other new field needs a line in a `fields.toml` ([`descriptions`]); a test fails until it has one.
 
 mod catalogs;
 pub(crate) mod descriptions;

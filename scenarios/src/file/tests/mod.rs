@@ -23,6 +23,7 @@ mod tables;
 mod telling;
 mod text;
 mod writing;
+mod written_order;
 mod wrong_faults;
 mod wrong_messages;
 mod wrong_names;

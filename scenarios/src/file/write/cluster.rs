@@ -2,14 +2,13 @@
 
 use seedbed_sim::{ClockConfig, NodeId, Span};
 
-use super::super::apply::{LONG_READS, ORDERS};
-use super::super::model::{
-    Apply, Client, Cluster, LongReads, Partition, Replica, Routing, Upstream,
-};
-use super::disk::disk as write_disk;
-use super::engine;
+use super::super::apply::apply_fields;
+use super::super::cluster::{clock_fields, node_fields, replica_fields};
+use super::super::disk::{Disk, disk_fields};
+use super::super::engine::write_storage;
+use super::super::model::{Client, Cluster, Partition, Replica, Routing, Upstream};
 use super::routing::strategy;
-use super::text::{Table, duration, names, quoted, signed, word_for};
+use super::text::{Table, duration, names, quoted};
 use super::{Writer, inline};
 use crate::families::services;
 
@@ -101,7 +100,13 @@ impl Writer<'_> {
         if self.replicas().all(|it| engine(it) == engine(first)) {
             (template.storage.engine, template.storage.options) = engine(first);
         }
-        shared!(storage.maintenance, disk, service_time, inbox, apply);
+        shared!(storage.maintenance, disk, apply);
+        for field in replica_fields().list {
+            let value = (field.write)(first);
+            if self.replicas().all(|it| (field.write)(it) == value) {
+                (field.copy)(first, &mut template);
+            }
+        }
         template
     }
 
@@ -181,7 +186,7 @@ fn node(replica: &Replica, template: &Replica, upstream: Option<String>) -> Tabl
     if let Some(upstream) = upstream {
         table.plain("upstream", upstream);
     }
-    table.unless("may_lead", &replica.may_lead, &true, bool::to_string);
+    table.extend(node_fields().changes(replica, template));
     write_clock(&mut table, &replica.clock);
     qualities(&mut table, replica, template);
     table
@@ -189,65 +194,19 @@ fn node(replica: &Replica, template: &Replica, upstream: Option<String>) -> Tabl
 
 /// What a replica is like, where `template` is not.
 fn qualities(table: &mut Table, replica: &Replica, template: &Replica) {
-    let Replica {
-        name: _,
-        site: _,
-        storage,
-        clock: _,
-        disk,
-        disk_times,
-        service_time,
-        inbox,
-        apply,
-        may_lead: _,
-    } = replica;
-    engine::storage(table, storage, &template.storage);
-    table.unless("service_time", service_time, &template.service_time, |it| {
-        duration(*it)
+    write_storage(table, &replica.storage, &template.storage);
+    table.extend(replica_fields().changes(replica, template));
+    // All of it: a node that says less would take over the rest from the cluster.
+    table.unless("apply", &replica.apply, &template.apply, |it| {
+        inline(&apply_fields().write(it, |_| true))
     });
-    table.unless("inbox", inbox, &template.inbox, u32::to_string);
-    table.unless("apply", apply, &template.apply, write_apply);
-    let standard = (template.disk, template.disk_times.clone());
-    table.unless("disk", &(*disk, disk_times.clone()), &standard, |it| {
-        write_disk(it, &standard)
+    let base = Disk::of(template);
+    table.unless("disk", &Disk::of(replica), &base, |it| {
+        inline(&disk_fields().changes(it, &base))
     });
-}
-
-/// All of it: a node that says less would take over the rest from the cluster.
-fn write_apply(apply: &Apply) -> String {
-    let Apply {
-        delay,
-        takes,
-        workers,
-        order,
-        long_reads,
-    } = apply;
-    let long_reads = match long_reads {
-        LongReads::CancelAfter(patience) => inline(&[("cancel_after", duration(*patience))]),
-        word => quoted(word_for(LONG_READS, *word)),
-    };
-    inline(&[
-        ("delay", duration(*delay)),
-        ("takes", duration(*takes)),
-        ("workers", workers.to_string()),
-        ("order", quoted(word_for(ORDERS, *order))),
-        ("long_reads", long_reads),
-    ])
 }
 
 pub(crate) fn write_clock(table: &mut Table, clock: &ClockConfig) {
-    let ClockConfig {
-        offset_nanos,
-        drift_ppm,
-    } = clock;
-    let mut fields = Vec::new();
-    if *offset_nanos != 0 {
-        fields.push(("offset", signed(*offset_nanos)));
-    }
-    if *drift_ppm != 0 {
-        fields.push(("drift_ppm", drift_ppm.to_string()));
-    }
-    if !fields.is_empty() {
-        table.plain("clock", inline(&fields));
-    }
+    let changes = clock_fields().changes(clock, &ClockConfig::default());
+    table.nested("clock", &changes);
 }

@@ -7,13 +7,12 @@
 //! The assignments of a `[[change]]` are written unchanged. They refer to the layout of the original text, such as the number of a
 //! `[[link]]` or a default that nodes inherit, and may mean something else in the new one.
 //!
-//! Each part is taken apart field by field, so that a new field, or a new fault, does not compile until it is written.
+//! [Declared fields](mod@super::fields) are written from their declarations. Other parts are taken
+//! apart field by field, so that a new field or fault does not compile until it is written.
 
 pub(crate) mod bound;
 pub(crate) mod change;
 pub(crate) mod cluster;
-mod disk;
-mod engine;
 mod faults;
 mod nemesis;
 mod network;
@@ -29,7 +28,7 @@ use super::SCHEMA;
 use super::model::{Expectation, ExpectedVerdict, Scenario, Suggestion, Switchover};
 use crate::checkers::{self, CatalogEntry, Term, Terms};
 pub(crate) use faults::kind_in_files;
-pub(super) use network::{distribution, link_differences};
+pub(super) use network::{distribution, link_differences, number};
 pub(super) use text::quoted as basic_string;
 use text::{Table, comment, duration, instant};
 

@@ -2,11 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use seedbed_sim::{
-    Distribution, Impairments, LinkKind, LinkRule, LinkSpec, NetworkSpec, NodeId, Rate, Shape, Span,
-};
+use seedbed_sim::{Distribution, LinkRule, LinkSpec, NetworkSpec, NodeId, Shape, Span};
 
-use super::super::network::{QUEUE_BYTES, REORDER_BY};
+use super::super::link::{self, link_fields};
 use super::text::{Table, duration, names, quoted};
 use super::{Part, Writer, inline};
 
@@ -14,9 +12,8 @@ impl Writer<'_> {
     /// Writes what lies between nodes.
     pub(super) fn network(&self, out: &mut String) {
         let NetworkSpec { default, rules } = &self.scenario.network;
-        let millisecond = Distribution::fixed(Span::from_millis(1)).expect("it is short");
         let mut table = Table::single("network");
-        link_fields(&mut table, default, &LinkSpec::fifo(millisecond));
+        table.extend(link_fields().changes(default, &link::standard()));
         if !table.is_empty() {
             table.push_to(out);
         }
@@ -40,7 +37,7 @@ impl Writer<'_> {
                     table.text("from", from);
                     table.text("to", to);
                 }
-                link_fields(&mut table, &rule.spec, default);
+                table.extend(link_fields().changes(&rule.spec, default));
                 table.push_to(out);
             }
             index += 1 + usize::from(both_ways);
@@ -86,91 +83,9 @@ impl Writer<'_> {
 /// The lines of a `[[link]]` for the fields in which `link` differs from `standard`.
 pub(crate) fn link_differences(link: &LinkSpec, standard: &LinkSpec) -> String {
     let (mut table, mut out) = (Table::root(), String::new());
-    link_fields(&mut table, link, standard);
+    table.extend(link_fields().changes(link, standard));
     table.push_to(&mut out);
     out
-}
-
-fn link_fields(table: &mut Table, link: &LinkSpec, standard: &LinkSpec) {
-    let LinkSpec {
-        delay,
-        loss_per_million,
-        kind,
-        retransmit_after,
-        impairments,
-    } = link;
-    table.unless("delay", delay, &standard.delay, distribution);
-    let loss = &standard.loss_per_million;
-    table.unless("loss_per_million", loss_per_million, loss, u32::to_string);
-    table.unless("kind", kind, &standard.kind, |it| {
-        quoted(match it {
-            LinkKind::Fifo => "fifo",
-            LinkKind::Datagram => "datagram",
-        })
-    });
-    let again = &standard.retransmit_after;
-    table.unless("retransmit_after", retransmit_after, again, |it| {
-        duration(*it)
-    });
-    impairment_fields(table, impairments, &standard.impairments);
-}
-
-fn impairment_fields(table: &mut Table, impairments: &Impairments, standard: &Impairments) {
-    let Impairments {
-        duplicate_per_million,
-        corrupt_per_million,
-        reorder_per_million,
-        reorder_by,
-        correlation_per_million,
-        rate,
-    } = impairments;
-    for (field, chance, standard) in [
-        (
-            "duplicate_per_million",
-            duplicate_per_million,
-            standard.duplicate_per_million,
-        ),
-        (
-            "corrupt_per_million",
-            corrupt_per_million,
-            standard.corrupt_per_million,
-        ),
-        (
-            "reorder_per_million",
-            reorder_per_million,
-            standard.reorder_per_million,
-        ),
-        (
-            "correlation_per_million",
-            correlation_per_million,
-            standard.correlation_per_million,
-        ),
-    ] {
-        table.unless(field, chance, &standard, u32::to_string);
-    }
-    if *reorder_per_million > 0 {
-        let by = match standard.reorder_per_million {
-            0 => REORDER_BY,
-            _ => standard.reorder_by,
-        };
-        table.unless("reorder_by", reorder_by, &by, |it| duration(*it));
-    }
-    let usual = standard.rate.map(|rate| rate.bytes_per_second);
-    match (rate, usual) {
-        (None, None) => {}
-        (None, Some(_)) => table.text("rate_bytes_per_second", "unlimited"),
-        (Some(rate), usual) => {
-            let Rate {
-                bytes_per_second,
-                queue_bytes,
-            } = rate;
-            if usual != Some(*bytes_per_second) {
-                table.plain("rate_bytes_per_second", bytes_per_second);
-            }
-            let queue = standard.rate.map_or(QUEUE_BYTES, |rate| rate.queue_bytes);
-            table.unless("queue_bytes", queue_bytes, &queue, u64::to_string);
-        }
-    }
 }
 
 /// A distribution: a duration where it never varies, or a table.
@@ -231,6 +146,6 @@ fn mixture(parts: &[(u32, Distribution)]) -> String {
 }
 
 /// A number that reads as the same bits again.
-pub(super) fn number(value: f64) -> String {
+pub(crate) fn number(value: f64) -> String {
     format!("{value:?}")
 }

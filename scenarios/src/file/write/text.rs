@@ -46,6 +46,20 @@ impl Table {
         writeln!(self.lines, "{field} = {value}").expect("a string takes all");
     }
 
+    /// Several fields whose values are TOML already.
+    pub(crate) fn extend(&mut self, fields: Vec<(&str, String)>) {
+        for (field, value) in fields {
+            self.plain(field, value);
+        }
+    }
+
+    /// A field, as a table of `fields`, unless there are none.
+    pub(crate) fn nested(&mut self, field: &str, fields: &[(&str, String)]) {
+        if !fields.is_empty() {
+            self.plain(field, super::inline(fields));
+        }
+    }
+
     /// A field that holds a text.
     pub(crate) fn text(&mut self, field: &str, text: &str) {
         self.plain(field, quoted(text));

@@ -2,18 +2,14 @@
 
 use seedbed_sim::{NodeId, Span};
 
-use super::super::load::{KEY_DISTRIBUTIONS, SPELLINGS, WRITES};
-use super::super::model::{
-    Arrivals, Keys, Load, RequestLevel, Spacing, Spelling, Step, When, Writes,
-};
+use super::super::load::{self, WRITES, key_fields, load_fields, mix_fields};
+use super::super::model::{Arrivals, Load, RequestLevel, Spacing, Step, When};
 use super::super::script::VERBS;
 use super::super::{LOAD_BYTES_MAX, LOAD_OPERATIONS_MAX};
-use super::network::number;
 use super::routing::strategy;
 use super::text::{self, Table, duration, names, quoted, word_for};
-use super::{Part, Writer, inline};
+use super::{Part, Writer};
 use crate::history::Function;
-use crate::workload::Popularity;
 
 /// From so many on, steps that repeat one another are written as one.
 const REPEATED_MIN: usize = 3;
@@ -160,13 +156,11 @@ impl Writer<'_> {
             end,
             operations,
             keys,
-            reads_percent,
-            deletes_percent,
-            missing_percent,
             level,
             writes,
             value_bytes,
             statements,
+            ..
         } = load;
         let mut table = Table::item("load");
         table.text("name", name);
@@ -206,22 +200,17 @@ impl Writer<'_> {
         if *operations != most || planned > u128::from(most) {
             table.plain("operations", operations);
         }
-        write_keys(&mut table, keys);
-        let reads = match statements.is_empty() {
-            true => 50,
-            false => {
-                table.plain("statements", names(statements.iter().map(String::as_str)));
-                0
-            }
-        };
-        table.unless("reads_percent", reads_percent, &reads, u32::to_string);
-        table.unless("deletes_percent", deletes_percent, &0, u32::to_string);
-        table.unless("missing_percent", missing_percent, &0, u32::to_string);
+        let standard = load::standard(statements.clone());
+        table.nested("keys", &key_fields().changes(keys, &standard.keys));
+        if !statements.is_empty() {
+            table.plain("statements", names(statements.iter().map(String::as_str)));
+        }
+        table.extend(mix_fields().changes(load, &standard));
         write_level(&mut table, *level);
-        table.unless("writes", writes, &Writes::Put, |it| {
+        table.unless("writes", writes, &standard.writes, |it| {
             quoted(word_for(WRITES, *it))
         });
-        table.unless("value_bytes", value_bytes, &100, u32::to_string);
+        table.extend(load_fields().changes(load, &standard));
         table
     }
 
@@ -233,42 +222,5 @@ impl Writer<'_> {
 fn write_level(table: &mut Table, level: Option<RequestLevel>) {
     if let Some(level) = level {
         table.plain("level", text::level(level));
-    }
-}
-
-fn write_keys(table: &mut Table, keys: &Keys) {
-    let Keys {
-        prefix,
-        count,
-        distribution,
-        spelling,
-    } = keys;
-    let mut fields = Vec::new();
-    if *count != 1_000 {
-        fields.push(("count", count.to_string()));
-    }
-    let kind = std::mem::discriminant(distribution);
-    let mut known = KEY_DISTRIBUTIONS.iter();
-    let known = known.find(|(_, it)| std::mem::discriminant(it) == kind);
-    let (name, standard) = known.expect("all are listed");
-    if *distribution != Popularity::Uniform {
-        fields.push(("distribution", quoted(name)));
-    }
-    if let Some(exponent) = distribution
-        .clone()
-        .exponent()
-        .filter(|_| distribution != standard)
-    {
-        fields.push(("exponent", number(*exponent)));
-    }
-    if *spelling != Spelling::Plain {
-        let known = SPELLINGS.iter().find(|(_, it)| it == spelling);
-        fields.push(("spelling", quoted(known.expect("all are listed").0)));
-    }
-    if prefix != "k" {
-        fields.push(("prefix", quoted(prefix)));
-    }
-    if !fields.is_empty() {
-        table.plain("keys", inline(&fields));
     }
 }

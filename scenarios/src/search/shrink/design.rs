@@ -21,11 +21,10 @@
 
 use std::iter;
 
-use seedbed_protocols::storage::Durability;
-use seedbed_protocols::storage::frame::OnCorruption;
 use seedbed_sim::Span;
 
-use crate::file::model::{Apply, Partition, Protocol, Routing, Scenario, ServiceKind};
+use crate::file::cluster::node_fields;
+use crate::file::model::{Apply, Partition, Protocol, Replica, Routing, Scenario, ServiceKind};
 use crate::file::settings::{Settings, change};
 use crate::file::{parse, write};
 
@@ -36,30 +35,11 @@ pub(super) struct Design {
     partitions: Vec<Partition>,
     routing: Vec<Routing>,
     services: Vec<ServiceKind>,
-    replicas: Vec<ReplicaDesign>,
-}
-
-/// What of a replica does.
-#[derive(Clone, Debug, PartialEq)]
-struct ReplicaDesign {
-    may_lead: bool,
-    apply: Apply,
-    durability: Durability,
-    on_corruption: OnCorruption,
+    replicas: Vec<Replica>,
 }
 
 impl Design {
     pub(super) fn of(scenario: &Scenario) -> Self {
-        let replicas = scenario.replicas.iter().map(|it| ReplicaDesign {
-            may_lead: it.may_lead,
-            apply: Apply {
-                takes: Span::ZERO,
-                workers: 1,
-                ..it.apply
-            },
-            durability: it.storage.options.durability,
-            on_corruption: it.storage.options.on_corruption,
-        });
         let mut protocol = scenario.cluster.protocol.clone();
         protocol.family_mut().leave_out_sizes();
         Self {
@@ -67,9 +47,25 @@ impl Design {
             partitions: scenario.cluster.partitions.clone(),
             routing: scenario.clients.iter().map(|it| it.routing).collect(),
             services: scenario.services.iter().map(|it| it.kind.clone()).collect(),
-            replicas: replicas.collect(),
+            replicas: scenario.replicas.iter().map(replica_design).collect(),
         }
     }
+}
+
+/// The replica with everything incidental at its default.
+fn replica_design(replica: &Replica) -> Replica {
+    let mut design = Replica::standard();
+    for field in node_fields().list {
+        (field.copy)(replica, &mut design);
+    }
+    design.apply = Apply {
+        takes: Span::ZERO,
+        workers: 1,
+        ..replica.apply
+    };
+    design.storage.options.durability = replica.storage.options.durability;
+    design.storage.options.on_corruption = replica.storage.options.on_corruption;
+    design
 }
 
 /// Other values of settings of the cluster, each a name and its value in a file. Of those that stand together, the first one that makes the check

@@ -1,19 +1,35 @@
 //! Settings as they are by default, delays as round numbers, short names.
 
 use std::collections::BTreeMap;
+use std::rc::Rc;
 
-use seedbed_protocols::storage::EngineKind;
-use seedbed_sim::{DiskConfig, Distribution, Fault, LinkKind, LinkSpec, MessageFate, NodeId, Span};
+use seedbed_sim::{Distribution, Fault, LinkKind, LinkSpec, MessageFate, NodeId, Span};
 
 use super::design::Design;
 use super::lab::Goal;
 use super::times::rounder;
 use crate::families::services::simplify;
+use crate::file::cluster::{node_fields, replica_fields};
+use crate::file::fields::Field;
 use crate::file::model::{Replica, Routing, Scenario, Step};
 use crate::history::Function;
 
 /// Something that can be changed about a scenario; `false` where there is nothing to change.
 type Change = Box<dyn Fn(&mut Scenario) -> bool>;
+
+/// Makes something of a replica what it is by default; whether it was anything else.
+type Reset = Rc<dyn Fn(&mut Replica) -> bool>;
+
+/// The [`Reset`] for a path in the model.
+macro_rules! reset {
+    ($($path:ident).+) => {
+        Rc::new(|it: &mut Replica| set(&mut it.$($path).+, Replica::standard().$($path).+))
+    };
+}
+
+fn reset_field(field: Field<Replica>) -> Reset {
+    Rc::new(move |it| (field.copy)(&Replica::standard(), it))
+}
 
 /// With everything that is not needed as it is by default, but for the [design](super::design) where that has to stay.
 pub(super) fn simpler(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenario {
@@ -77,10 +93,13 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
                 set(&mut it.clock, Default::default())
             })
         }),
-        Box::new(|it| for_all(&mut it.replicas, |it| set(&mut it.may_lead, true))),
-        Box::new(|it| for_all(&mut it.replicas, |it| set(&mut it.site, String::new()))),
     ];
     all.extend(rest);
+    let mut resets: Vec<Reset> = node_fields().list.into_iter().map(reset_field).collect();
+    resets.push(reset!(site));
+    for reset in resets {
+        all.push(Box::new(move |it| for_all(&mut it.replicas, &*reset)));
+    }
     let services = || scenario.services.iter().map(|it| it.kind.clone());
     let exists = |number: &usize| services().any(|mut it| simplify(&mut it, *number).is_some());
     for number in (0..).take_while(exists) {
@@ -90,11 +109,13 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
             })
         }));
     }
-    for quality in QUALITIES {
-        all.push(Box::new(move |it| for_all(&mut it.replicas, quality)));
+    for quality in qualities() {
+        let reset = Rc::clone(&quality);
+        all.push(Box::new(move |it| for_all(&mut it.replicas, &*reset)));
         for index in 0..scenario.replicas.len() {
+            let reset = Rc::clone(&quality);
             all.push(Box::new(move |it| {
-                it.replicas.get_mut(index).is_some_and(quality)
+                it.replicas.get_mut(index).is_some_and(&*reset)
             }));
         }
     }
@@ -124,53 +145,25 @@ fn changes(scenario: &Scenario) -> Vec<Change> {
 }
 
 /// What replicas are like by default.
-const QUALITIES: [fn(&mut Replica) -> bool; 15] = [
-    |it| set(&mut it.disk, Default::default()),
-    |it| set(&mut it.disk_times, Default::default()),
-    |it| {
-        set(
-            &mut it.disk.read_latency,
-            DiskConfig::default().read_latency,
-        )
-    },
-    |it| {
-        set(
-            &mut it.disk.read_per_kib,
-            DiskConfig::default().read_per_kib,
-        )
-    },
-    |it| {
-        set(
-            &mut it.disk.write_latency,
-            DiskConfig::default().write_latency,
-        )
-    },
-    |it| {
-        set(
-            &mut it.disk.write_per_kib,
-            DiskConfig::default().write_per_kib,
-        )
-    },
-    |it| {
-        set(
-            &mut it.disk.sync_latency,
-            DiskConfig::default().sync_latency,
-        )
-    },
-    |it| {
-        set(
-            &mut it.disk.sync_per_kib,
-            DiskConfig::default().sync_per_kib,
-        )
-    },
-    |it| set(&mut it.storage, EngineKind::Log.into()),
-    |it| set(&mut it.storage.options, Default::default()),
-    |it| set(&mut it.storage.maintenance, Default::default()),
-    |it| set(&mut it.service_time, Span::from_micros(20)),
-    |it| set(&mut it.inbox, 1_024),
-    |it| set(&mut it.apply, Default::default()),
-    |it| set(&mut it.clock, Default::default()),
-];
+fn qualities() -> Vec<Reset> {
+    let mut all: Vec<Reset> = vec![
+        reset!(disk),
+        reset!(disk_times),
+        reset!(disk.read_latency),
+        reset!(disk.read_per_kib),
+        reset!(disk.write_latency),
+        reset!(disk.write_per_kib),
+        reset!(disk.sync_latency),
+        reset!(disk.sync_per_kib),
+        reset!(storage),
+        reset!(storage.options),
+        reset!(storage.maintenance),
+    ];
+    all.extend(replica_fields().list.into_iter().map(reset_field));
+    all.push(reset!(apply));
+    all.push(reset!(clock));
+    all
+}
 
 fn for_all<T>(items: &mut [T], change: impl Fn(&mut T) -> bool) -> bool {
     let mut changed = false;
@@ -333,31 +326,29 @@ fn shorter_delays(scenario: Scenario, goal: &Goal<'_>, sturdily: bool) -> Scenar
     least
 }
 
-/// Makes something of a replica what it is by default; whether it was anything else.
-type Reset = fn(&mut Replica) -> bool;
-
 /// What there is to tell of a replica that is not as by default.
-const TOLD: [(&str, Reset); 5] = [
-    ("disk", |it| {
+fn reported() -> [(&'static str, Reset); 5] {
+    let disk: Reset = Rc::new(|it| {
         let times = set(&mut it.disk_times, Default::default());
         set(&mut it.disk, Default::default()) || times
-    }),
-    ("engine", |it| set(&mut it.storage, EngineKind::Log.into())),
-    ("service time", |it| {
-        set(&mut it.service_time, Span::from_micros(20))
-    }),
-    ("inbox", |it| set(&mut it.inbox, 1_024)),
-    ("clock", |it| set(&mut it.clock, Default::default())),
-];
+    });
+    [
+        ("disk", disk),
+        ("engine", reset!(storage)),
+        ("service time", reset!(service_time)),
+        ("inbox", reset!(inbox)),
+        ("clock", reset!(clock)),
+    ]
+}
 
 /// For telling: what a replica is like that is not as by default, and the scenario in which it is.
 pub(super) fn unusual(scenario: &Scenario) -> Vec<(NodeId, &'static str, Scenario)> {
-    let mut all = Vec::new();
+    let (mut all, reported) = (Vec::new(), reported());
     for id in scenario.node_ids().take(scenario.replicas.len()) {
-        for (name, quality) in TOLD {
+        for (name, quality) in &reported {
             let mut without = scenario.clone();
             if quality(&mut without.replicas[id.index()]) {
-                all.push((id, name, without));
+                all.push((id, *name, without));
             }
         }
     }
