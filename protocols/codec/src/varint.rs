@@ -1,5 +1,34 @@
 //! Numbers in seven bits a byte, the lowest first: small ones, which most are, take one byte.
 
+/// Why bytes are not the encoding that [`push`] writes.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum VarintError {
+    /// The input ends inside the number.
+    Truncated,
+    /// The number has more than 64 bits. The field holds the lowest 64.
+    TooLarge(u64),
+    /// The number in the field is encoded in more bytes than it needs.
+    Padded(u64),
+}
+
+impl VarintError {
+    /// Accepts a padded number, for formats that do not require the shortest encoding.
+    #[inline]
+    pub fn allow_padding(self) -> Result<u64, Self> {
+        match self {
+            Self::Padded(number) => Ok(number),
+            error => Err(error),
+        }
+    }
+}
+
+/// Returns the number of bytes that [`push`] writes for `number`.
+#[inline]
+pub fn size_bytes(number: u64) -> usize {
+    let bits = u64::BITS - number.leading_zeros();
+    bits.div_ceil(7).max(1) as usize
+}
+
 /// Pushes `number` to `out`.
 #[inline]
 pub fn push(mut number: u64, out: &mut Vec<u8>) {
@@ -8,6 +37,28 @@ pub fn push(mut number: u64, out: &mut Vec<u8>) {
         number >>= 7;
     }
     out.push(number as u8);
+}
+
+/// Reads a number in its shortest encoding, and advances `bytes` past the bytes that it examined.
+#[inline]
+pub fn take(bytes: &mut &[u8]) -> Result<u64, VarintError> {
+    let mut number = 0;
+    for shift in (0..u64::BITS).step_by(7) {
+        let (&byte, rest) = bytes.split_first().ok_or(VarintError::Truncated)?;
+        *bytes = rest;
+        let bits = u64::from(byte & 0x7f);
+        number |= bits << shift;
+        if bits << shift >> shift != bits {
+            break;
+        }
+        if byte == 0 && shift > 0 {
+            return Err(VarintError::Padded(number));
+        }
+        if byte < 0x80 {
+            return Ok(number);
+        }
+    }
+    Err(VarintError::TooLarge(number))
 }
 
 /// The number that stands at `at` of `bytes`, and where it ends; `None` if none does.
@@ -20,21 +71,10 @@ pub fn read(bytes: &[u8], at: usize) -> Option<(u64, usize)> {
     read_long(bytes, at)
 }
 
-fn read_long(bytes: &[u8], mut at: usize) -> Option<(u64, usize)> {
-    let mut number = 0;
-    for shift in (0..64).step_by(7) {
-        let byte = *bytes.get(at)?;
-        at += 1;
-        let bits = u64::from(byte & 0x7f);
-        if bits << shift >> shift != bits {
-            return None;
-        }
-        number |= bits << shift;
-        if byte < 0x80 {
-            return Some((number, at));
-        }
-    }
-    None
+fn read_long(bytes: &[u8], at: usize) -> Option<(u64, usize)> {
+    let mut rest = &bytes[at..];
+    let number = take(&mut rest).or_else(VarintError::allow_padding).ok()?;
+    Some((number, bytes.len() - rest.len()))
 }
 
 /// A number that must fit a length in memory.
@@ -54,6 +94,8 @@ mod tests {
             for number in [1_u64 << shift, (1_u64 << shift) - 1, u64::MAX >> shift] {
                 let mut out = vec![7];
                 push(number, &mut out);
+                assert_eq!(size_bytes(number), out.len() - 1);
+                assert_eq!(take(&mut &out[1..]), Ok(number));
                 assert_eq!(read(&out, 1), Some((number, out.len())));
                 assert_eq!(read(&out[..out.len() - 1], 1), None, "cut short");
             }
@@ -63,5 +105,22 @@ mod tests {
         let mut too_much = vec![0xff; 9];
         too_much.push(2);
         assert_eq!(read(&too_much, 0), None, "the 65th bit");
+    }
+
+    #[test]
+    fn take_rejects_the_padding_that_read_accepts() {
+        let padded = [0x85, 0x80, 0];
+        assert_eq!(take(&mut &padded[..]), Err(VarintError::Padded(5)));
+        assert_eq!(read(&padded, 0), Some((5, 3)));
+    }
+
+    #[test]
+    fn take_distinguishes_a_missing_end_from_too_many_bits() {
+        assert_eq!(take(&mut &[0x80; 9][..]), Err(VarintError::Truncated));
+        assert_eq!(take(&mut &[0x80; 10][..]), Err(VarintError::TooLarge(0)));
+        assert_eq!(
+            take(&mut &[0xff; 12][..]),
+            Err(VarintError::TooLarge(u64::MAX))
+        );
     }
 }

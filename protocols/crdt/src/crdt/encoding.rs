@@ -4,6 +4,8 @@
 use std::fmt::Debug;
 
 use bytes::Bytes;
+use seedbed_codec::ReadError;
+pub(super) use seedbed_codec::{push_bytes, push_count};
 
 use super::map::NESTING_MAX;
 use crate::versioning::{self, ActorId, Dot, VersionVector};
@@ -45,6 +47,15 @@ pub enum DecodeError {
     NestedTooDeeply,
 }
 
+impl From<ReadError> for DecodeError {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Truncated { needed, left } => Self::Truncated { needed, left },
+            ReadError::TrailingBytes(left) => Self::TrailingBytes(left),
+        }
+    }
+}
+
 /// Has an exact encoding: equal values have equal bytes, and no other bytes are accepted.
 pub trait Encode: Clone + Debug + Eq {
     /// The length of the encoding: what it costs to send or store the value.
@@ -65,14 +76,12 @@ pub trait Encode: Clone + Debug + Eq {
     /// If [`encode`](Self::encode) never writes these bytes.
     fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader {
-            rest: bytes,
+            fields: seedbed_codec::Reader::new(bytes),
             depth: 0,
         };
         let value = Self::read(&mut reader)?;
-        match reader.rest.len() {
-            0 => Ok(value),
-            left => Err(DecodeError::TrailingBytes(left as u64)),
-        }
+        reader.fields.finish()?;
+        Ok(value)
     }
 }
 
@@ -108,14 +117,14 @@ pub(super) const DOT_BYTES: usize = 4 + 8;
 
 /// Reads fields from the front of a slice. Each method checks that the field is complete.
 pub struct Reader<'a> {
-    rest: &'a [u8],
+    fields: seedbed_codec::Reader<'a>,
     /// The number of maps around the next field.
     depth: usize,
 }
 
-impl<'a> Reader<'a> {
+impl Reader<'_> {
     pub(super) fn u8(&mut self) -> Result<u8, DecodeError> {
-        self.array().map(|[byte]| byte)
+        Ok(self.fields.u8()?)
     }
 
     pub(super) fn flag(&mut self) -> Result<bool, DecodeError> {
@@ -127,26 +136,23 @@ impl<'a> Reader<'a> {
     }
 
     pub(super) fn u32(&mut self) -> Result<u32, DecodeError> {
-        self.array().map(u32::from_le_bytes)
+        Ok(self.fields.u32()?)
     }
 
     pub(super) fn u64(&mut self) -> Result<u64, DecodeError> {
-        self.array().map(u64::from_le_bytes)
+        Ok(self.fields.u64()?)
     }
 
     /// The number of elements that follow, each of which takes at least `element_bytes_min`. A
     /// count that the remaining bytes can't hold is refused here, so the caller can allocate room
     /// for all elements.
     pub(super) fn count(&mut self, element_bytes_min: usize) -> Result<usize, DecodeError> {
-        let count = self.u32()?;
-        self.check(u64::from(count) * element_bytes_min as u64)?;
-        Ok(count as usize)
+        Ok(self.fields.count(element_bytes_min)?)
     }
 
     /// Bytes with their length before them.
     pub(super) fn bytes(&mut self) -> Result<Bytes, DecodeError> {
-        let len = self.count(1)?;
-        self.take(len).map(Bytes::copy_from_slice)
+        Ok(Bytes::copy_from_slice(self.fields.bytes()?))
     }
 
     pub(super) fn dot(&mut self) -> Result<Dot, DecodeError> {
@@ -160,9 +166,8 @@ impl<'a> Reader<'a> {
     }
 
     pub(super) fn vector(&mut self) -> Result<VersionVector, DecodeError> {
-        let mut ahead = Self { ..*self };
-        let entries = ahead.count(4 + 8)?;
-        let encoding = self.take(4 + entries * (4 + 8))?;
+        let entries = self.fields.clone().count(4 + 8)?;
+        let encoding = self.fields.take(4 + entries * (4 + 8))?;
         Ok(VersionVector::decode(encoding)?)
     }
 
@@ -182,36 +187,8 @@ impl<'a> Reader<'a> {
     }
 
     pub(super) fn array<const N: usize>(&mut self) -> Result<[u8; N], DecodeError> {
-        let bytes = self.take(N)?;
-        Ok(bytes.try_into().expect("the length is checked"))
+        Ok(self.fields.array()?)
     }
-
-    fn take(&mut self, len: usize) -> Result<&'a [u8], DecodeError> {
-        self.check(len as u64)?;
-        let (bytes, rest) = self.rest.split_at(len);
-        self.rest = rest;
-        Ok(bytes)
-    }
-
-    fn check(&self, needed: u64) -> Result<(), DecodeError> {
-        let left = self.rest.len() as u64;
-        if needed > left {
-            return Err(DecodeError::Truncated { needed, left });
-        }
-        Ok(())
-    }
-}
-
-/// Appends a count or length.
-pub(super) fn push_count(count: usize, out: &mut Vec<u8>) {
-    let count = u32::try_from(count).expect("fewer than 2³² elements");
-    out.extend_from_slice(&count.to_le_bytes());
-}
-
-/// Appends `bytes` with their length before them.
-pub(super) fn push_bytes(bytes: &[u8], out: &mut Vec<u8>) {
-    push_count(bytes.len(), out);
-    out.extend_from_slice(bytes);
 }
 
 pub(super) fn push_dot(dot: Dot, out: &mut Vec<u8>) {

@@ -1,6 +1,8 @@
 //! The byte encoding of operations: for each component its kind and length in one variable-length
 //! integer, and after it the inserted text.
 
+use seedbed_codec::varint::{self, VarintError};
+
 use super::parts::Part;
 use super::{CommittedOperation, Component, Revision, TextOperation};
 use crate::versioning::{ActorId, Dot};
@@ -38,7 +40,7 @@ impl TextOperation {
     /// If a component has 2³² characters or more, which no text has.
     pub fn encode(&self, out: &mut Vec<u8>) {
         for component in self.components() {
-            push_integer(header(component), out);
+            varint::push(header(component), out);
             if let Component::Insert(text) = component {
                 out.extend_from_slice(text.as_bytes());
             }
@@ -52,7 +54,7 @@ impl TextOperation {
                 Component::Insert(text) => text.len(),
                 Component::Retain(_) | Component::Delete(_) => 0,
             };
-            integer_size_bytes(header(component)) + text_bytes
+            varint::size_bytes(header(component)) + text_bytes
         });
         sizes.sum()
     }
@@ -97,14 +99,14 @@ impl CommittedOperation {
     /// integers, then the [operation](TextOperation::encode).
     pub fn encode(&self, out: &mut Vec<u8>) {
         for integer in self.integers() {
-            push_integer(integer, out);
+            varint::push(integer, out);
         }
         self.operation.encode(out);
     }
 
     /// The length of the encoding.
     pub fn size_bytes(&self) -> usize {
-        let integers = self.integers().map(integer_size_bytes);
+        let integers = self.integers().map(varint::size_bytes);
         integers.iter().sum::<usize>() + self.operation.size_bytes()
     }
 
@@ -144,35 +146,9 @@ fn header(component: &Component) -> u64 {
     u64::from(len) << 2 | kind
 }
 
-/// The length of an integer in bytes, each of which holds seven bits of it.
-pub(super) fn integer_size_bytes(integer: u64) -> usize {
-    let bits = u64::BITS - integer.leading_zeros();
-    bits.div_ceil(7).max(1) as usize
-}
-
-pub(super) fn push_integer(mut integer: u64, out: &mut Vec<u8>) {
-    while integer >= 0x80 {
-        out.push(integer as u8 | 0x80);
-        integer >>= 7;
-    }
-    out.push(integer as u8);
-}
-
 pub(super) fn take_integer(bytes: &mut &[u8]) -> Result<u64, DecodeError> {
-    let mut integer = 0;
-    for shift in (0..u64::BITS).step_by(7) {
-        let (byte, rest) = bytes.split_first().ok_or(DecodeError::Truncated)?;
-        *bytes = rest;
-        let bits = u64::from(byte & 0x7f);
-        let is_last = byte & 0x80 == 0;
-        let is_shortest = bits != 0 || !is_last || shift == 0;
-        if bits << shift >> shift != bits || !is_shortest {
-            return Err(DecodeError::InvalidInteger);
-        }
-        integer |= bits << shift;
-        if is_last {
-            return Ok(integer);
-        }
-    }
-    Err(DecodeError::InvalidInteger)
+    varint::take(bytes).map_err(|error| match error {
+        VarintError::Truncated => DecodeError::Truncated,
+        VarintError::TooLarge(_) | VarintError::Padded(_) => DecodeError::InvalidInteger,
+    })
 }

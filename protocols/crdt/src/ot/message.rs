@@ -5,8 +5,9 @@ use std::sync::Arc;
 
 use ropey::Rope;
 
+use seedbed_codec::varint;
+
 use super::TextOperation;
-use super::encoding::integer_size_bytes;
 use crate::versioning::{ActorId, Dot};
 
 /// The number of operations that led to a text. The empty text is revision 0.
@@ -102,7 +103,7 @@ impl ServerMessage {
             Self::Committed(operations) => {
                 let sizes = operations.iter().map(|committed| {
                     let size = committed.size_bytes();
-                    size + integer_size_bytes(size as u64)
+                    size + varint::size_bytes(size as u64)
                 });
                 1 + sizes.sum::<usize>()
             }
@@ -118,6 +119,6 @@ impl ServerMessage {
 
 /// The size of a message's kind and of these integers.
 fn size_bytes(integers: &[u64]) -> usize {
-    let sizes = integers.iter().map(|integer| integer_size_bytes(*integer));
+    let sizes = integers.iter().map(|integer| varint::size_bytes(*integer));
     1 + sizes.sum::<usize>()
 }

@@ -3,9 +3,10 @@
 use std::sync::Arc;
 
 use ropey::Rope;
+use seedbed_codec::varint;
 
 use super::buffer::Buffer;
-use super::encoding::{push_integer, take_integer};
+use super::encoding::take_integer;
 use super::{Client, DecodeError, Revision, TextOperation};
 use crate::versioning::ActorId;
 
@@ -18,7 +19,7 @@ impl Client {
         let has_one = self.in_flight.is_some().into();
         let integers = [self.id.0.into(), self.submitted, self.revision.0, has_one];
         for integer in integers {
-            push_integer(integer, out);
+            varint::push(integer, out);
         }
         push_part(self.confirmed.to_string().as_bytes(), out);
         let in_flight = self.in_flight.as_deref().cloned().unwrap_or_default();
@@ -65,7 +66,7 @@ impl Client {
 
 /// Appends a part, its length before it.
 fn push_part(part: &[u8], out: &mut Vec<u8>) {
-    push_integer(part.len() as u64, out);
+    varint::push(part.len() as u64, out);
     out.extend_from_slice(part);
 }
 

@@ -5,7 +5,9 @@ use std::fmt;
 
 use bytes::Bytes;
 
-use super::encoding::{DecodeError, Reader, push_bytes, push_count, push_sorted_values};
+use super::encoding::{
+    DecodeError, ReadChecked, Reader, push_bytes, push_count, push_sorted_values,
+};
 use super::vector::compare;
 use super::{ActorId, Causality, EncodedVersions, VersionVector};
 

@@ -3,7 +3,7 @@
 use std::hash::{Hash, Hasher};
 
 use super::dotted::ENTRY_BYTES;
-use super::encoding::{DecodeError, Reader};
+use super::encoding::{DecodeError, ReadChecked, Reader, read_value_after};
 use super::vector::compare;
 use super::{ActorId, Causality, VersionVector};
 
@@ -30,7 +30,7 @@ impl<'a> EncodedVersions<'a> {
         }
         let mut last_value = None;
         for _ in 0..reader.count(4)? {
-            last_value = Some(reader.value_after(last_value)?);
+            last_value = Some(read_value_after(&mut reader, last_value)?);
         }
         reader.finish()?;
         Ok(Self { bytes })

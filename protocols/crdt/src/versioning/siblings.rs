@@ -3,7 +3,9 @@
 
 use bytes::Bytes;
 
-use super::encoding::{DecodeError, Reader, push_bytes, push_count, push_sorted_values};
+use super::encoding::{
+    DecodeError, Reader, push_bytes, push_count, push_sorted_values, read_sorted_values,
+};
 use super::{ActorId, Causality, VersionVector};
 
 /// The current values of one key, each with a version vector of its own: the design of Dynamo.
@@ -229,7 +231,7 @@ impl SharedVectorVersions<Bytes> {
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let vector = VersionVector::read(&mut reader)?;
-        let values = reader.sorted_values()?;
+        let values = read_sorted_values(&mut reader)?;
         reader.finish()?;
         Ok(Self { vector, values })
     }

@@ -12,7 +12,8 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-use bytes::{BufMut, Bytes};
+use bytes::Bytes;
+use seedbed_codec::{Reader, push_bytes};
 use seedbed_sim::{Span, WallTime};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -275,18 +276,16 @@ impl<'a> Iterator for Parts<'a> {
 
     #[inline]
     fn next(&mut self) -> Option<&'a [u8]> {
-        let (length, rest) = self.0.split_first_chunk::<4>()?;
-        let (part, rest) = rest.split_at_checked(u32::from_le_bytes(*length) as usize)?;
-        self.0 = rest;
+        let mut reader = Reader::new(self.0);
+        let part = reader.bytes().ok()?;
+        self.0 = reader.rest();
         Some(part)
     }
 }
 
 fn push_row(name: &[u8], versions: &[u8], out: &mut Vec<u8>) {
-    for part in [name, versions] {
-        out.put_u32_le(part.len() as u32);
-        out.put_slice(part);
-    }
+    push_bytes(name, out);
+    push_bytes(versions, out);
 }
 
 /// Checks what stands behind the name of a cell, or behind that of the update times.

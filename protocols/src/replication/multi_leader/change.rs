@@ -108,7 +108,7 @@ impl Change {
 
     /// The reverse; the error says what is wrong.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let mut parts = Parts(bytes);
+        let mut parts = Parts::new(bytes);
         let change = Self {
             dot: parts.dot()?,
             leader: parts.node()?,

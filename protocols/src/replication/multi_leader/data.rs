@@ -203,9 +203,9 @@ impl Data {
 
     /// The reverse; the error says what is wrong.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let mut parts = Parts(bytes);
+        let mut parts = Parts::new(bytes);
         let mut data = Self::default();
-        while !parts.0.is_empty() {
+        while !parts.rest().is_empty() {
             let kind = KINDS.get(parts.small()? as usize);
             let kind = kind.ok_or("data of an unknown kind")?;
             let value = Value::decode(parts.part()?).map_err(|error| error.to_string())?;

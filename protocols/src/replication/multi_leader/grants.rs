@@ -102,7 +102,7 @@ fn row_key((leader, number): ClaimId) -> Bytes {
 }
 
 fn decode(claim: &[u8], value: &[u8]) -> Result<(ClaimId, Grant), String> {
-    let (mut claim, mut value) = (Parts(claim), Parts(value));
+    let (mut claim, mut value) = (Parts::new(claim), Parts::new(value));
     let id = (claim.node()?, claim.number()?);
     let grant = Grant {
         key: Bytes::copy_from_slice(value.part()?),

@@ -1,14 +1,10 @@
 //! How changes and records are stored: parts, each with its length before it.
 
+use seedbed_codec::Reader;
+pub(super) use seedbed_codec::push_bytes as push_part;
 use seedbed_sim::NodeId;
 
 use crate::versioning::{ActorId, Dot, VersionVector};
-
-/// Appends a part.
-pub(super) fn push_part(part: &[u8], out: &mut Vec<u8>) {
-    out.extend_from_slice(&(part.len() as u32).to_le_bytes());
-    out.extend_from_slice(part);
-}
 
 /// Appends a number.
 pub(super) fn push_number(number: u64, out: &mut Vec<u8>) {
@@ -23,22 +19,23 @@ pub(super) fn push_vector(vector: &VersionVector, out: &mut Vec<u8>) {
 }
 
 /// Reads parts and numbers from the front. The error says what is missing.
-pub(super) struct Parts<'a>(pub(super) &'a [u8]);
+pub(super) struct Parts<'a>(Reader<'a>);
 
 impl<'a> Parts<'a> {
+    pub(super) fn new(bytes: &'a [u8]) -> Self {
+        Self(Reader::new(bytes))
+    }
+
+    pub(super) fn rest(&self) -> &'a [u8] {
+        self.0.rest()
+    }
+
     pub(super) fn part(&mut self) -> Result<&'a [u8], String> {
-        let lacks = "a truncated part";
-        let (length, rest) = self.0.split_first_chunk::<4>().ok_or(lacks)?;
-        let length = u32::from_le_bytes(*length) as usize;
-        let (part, rest) = rest.split_at_checked(length).ok_or(lacks)?;
-        self.0 = rest;
-        Ok(part)
+        self.0.bytes().map_err(|_| "a truncated part".to_owned())
     }
 
     pub(super) fn number(&mut self) -> Result<u64, String> {
-        let (number, rest) = self.0.split_first_chunk().ok_or("a truncated number")?;
-        self.0 = rest;
-        Ok(u64::from_le_bytes(*number))
+        self.0.u64().map_err(|_| "a truncated number".to_owned())
     }
 
     pub(super) fn node(&mut self) -> Result<NodeId, String> {
@@ -62,7 +59,7 @@ impl<'a> Parts<'a> {
 
     /// Nothing may be left.
     pub(super) fn finish(self) -> Result<(), String> {
-        match self.0.len() {
+        match self.rest().len() {
             0 => Ok(()),
             left => Err(format!("{left} unexpected bytes at the end")),
         }

@@ -415,7 +415,7 @@ impl Record {
 
     /// The reverse; the error says what is wrong.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let mut parts = Parts(bytes);
+        let mut parts = Parts::new(bytes);
         let mut versions = Vec::new();
         for _ in 0..parts.number()? {
             versions.push(Version {

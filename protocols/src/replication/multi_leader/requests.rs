@@ -72,13 +72,14 @@ impl Requests {
 
     /// Reads a stored row; `client` is its key without the prefix.
     pub(super) fn recover(&mut self, client: &[u8], value: &[u8]) -> Result<(), String> {
-        let mut parts = Parts(value);
+        let mut parts = Parts::new(value);
         let call = Call {
             session: u32::try_from(parts.number()?).map_err(|error| error.to_string())?,
             number: parts.number()?,
         };
         let again = Admission::Applied(parts.number()?);
-        self.latest.insert(Parts(client).node()?, (call, again));
+        self.latest
+            .insert(Parts::new(client).node()?, (call, again));
         parts.finish()
     }
 }

@@ -111,10 +111,10 @@ impl Text {
 
     /// Applies edits that another leader has returned from [`write`](Self::write). The error says what is wrong with them.
     pub(super) fn apply(&mut self, edits: &[u8]) -> Result<(), String> {
-        let mut parts = Parts(edits);
+        let mut parts = Parts::new(edits);
         match self {
             Self::Sequence(document) => {
-                while !parts.0.is_empty() {
+                while !parts.rest().is_empty() {
                     let operation =
                         Operation::decode(parts.part()?).map_err(|it| it.to_string())?;
                     document.apply(&operation).map_err(|it| it.to_string())?;
@@ -181,10 +181,10 @@ impl Text {
 
     /// The reverse; the error says what is wrong.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
-        let mut parts = Parts(bytes);
+        let mut parts = Parts::new(bytes);
         match parts.number()? {
             SEQUENCE => {
-                let document = Document::decode(parts.0).map_err(|error| error.to_string())?;
+                let document = Document::decode(parts.rest()).map_err(|error| error.to_string())?;
                 Ok(Self::Sequence(document))
             }
             VERSIONS => {

@@ -12,7 +12,7 @@
 
 use std::sync::Arc;
 
-use seedbed_codec::varint;
+use seedbed_codec::varint::{self, VarintError};
 
 use super::statement::Value;
 
@@ -74,35 +74,28 @@ pub(super) fn sorted_number(key: &[u8]) -> Option<i64> {
 }
 
 /// Takes bytes apart, from the first to the last. Whatever is not as it was written gives `None`.
-pub(super) struct Reader<'a> {
-    bytes: &'a [u8],
-    at: usize,
-}
+pub(super) struct Reader<'a>(seedbed_codec::Reader<'a>);
 
 impl<'a> Reader<'a> {
     pub(super) fn new(bytes: &'a [u8]) -> Self {
-        Self { bytes, at: 0 }
+        Self(seedbed_codec::Reader::new(bytes))
     }
 
     pub(super) fn is_at_end(&self) -> bool {
-        self.at == self.bytes.len()
+        self.0.rest().is_empty()
     }
 
     /// The next byte, which stays.
     pub(super) fn peek(&self) -> Option<u8> {
-        self.bytes.get(self.at).copied()
+        self.0.rest().first().copied()
     }
 
     pub(super) fn byte(&mut self) -> Option<u8> {
-        let byte = self.peek()?;
-        self.at += 1;
-        Some(byte)
+        self.0.u8().ok()
     }
 
     pub(super) fn number(&mut self) -> Option<u64> {
-        let (number, at) = varint::read(self.bytes, self.at)?;
-        self.at = at;
-        Some(number)
+        self.0.varint().or_else(VarintError::allow_padding).ok()
     }
 
     pub(super) fn signed(&mut self) -> Option<i64> {
@@ -112,8 +105,7 @@ impl<'a> Reader<'a> {
 
     pub(super) fn text(&mut self) -> Option<Arc<str>> {
         let len = usize::try_from(self.number()?).ok()?;
-        let bytes = self.bytes.get(self.at..self.at.checked_add(len)?)?;
-        self.at += len;
+        let bytes = self.0.take(len).ok()?;
         std::str::from_utf8(bytes).ok().map(Arc::from)
     }
 

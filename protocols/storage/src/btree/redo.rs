@@ -26,6 +26,8 @@ use crate::pages::node::LeafCell;
 use crate::pages::write::{Put, cell_of};
 use crate::pages::{HEADER_BYTES, PAGE_BYTES, Page, PageNo};
 
+use seedbed_codec::ReadError;
+
 use super::header::{HEADER_BYTES as TREE_HEADER_BYTES, Header};
 
 const PART: u8 = 1;
@@ -208,7 +210,7 @@ pub(super) enum Payload<'a> {
 
 impl<'a> Payload<'a> {
     pub(super) fn read(payload: &'a [u8]) -> Result<Self, String> {
-        let mut rest = Reader(payload);
+        let mut rest = Reader::new(payload);
         let kind = rest.u8()?;
         let number = rest.u64()?;
         let parts = rest.u16()?;
@@ -216,7 +218,7 @@ impl<'a> Payload<'a> {
             PART => Ok(Self::Part {
                 number,
                 part: parts,
-                records: rest.0,
+                records: rest.0.rest(),
             }),
             BATCH => {
                 let header = rest.take(TREE_HEADER_BYTES)?.try_into().expect("as long");
@@ -226,7 +228,7 @@ impl<'a> Payload<'a> {
                     parts,
                     header: Header::decode(header),
                     changes: rest.take(len)?,
-                    records: rest.0,
+                    records: rest.0.rest(),
                 })
             }
             other => Err(format!("a frame has the unknown tag {other}")),
@@ -266,52 +268,49 @@ pub(super) fn records<'a>(
     records: &'a [u8],
     changes: &'a [u8],
 ) -> impl Iterator<Item = Result<Record<'a>, String>> {
-    let mut rest = Reader(records);
+    let mut rest = Reader::new(records);
     std::iter::from_fn(move || {
-        if rest.0.is_empty() {
+        if rest.0.rest().is_empty() {
             return None;
         }
         let record = rest.record(changes);
         if record.is_err() {
-            rest.0 = &[];
+            rest = Reader::new(&[]);
         }
         Some(record)
     })
 }
 
-/// Bytes that are taken from the front.
-struct Reader<'a>(&'a [u8]);
+/// Reads the records of a frame.
+struct Reader<'a>(seedbed_codec::Reader<'a>);
+
+fn overrun(_: ReadError) -> String {
+    "a record is longer than its frame".to_owned()
+}
 
 impl<'a> Reader<'a> {
+    fn new(bytes: &'a [u8]) -> Self {
+        Self(seedbed_codec::Reader::new(bytes))
+    }
+
     fn take(&mut self, bytes: usize) -> Result<&'a [u8], String> {
-        let (taken, rest) = self
-            .0
-            .split_at_checked(bytes)
-            .ok_or("a record is longer than its frame")?;
-        self.0 = rest;
-        Ok(taken)
+        self.0.take(bytes).map_err(overrun)
     }
 
     fn u8(&mut self) -> Result<u8, String> {
-        Ok(self.take(1)?[0])
+        self.0.u8().map_err(overrun)
     }
 
     fn u16(&mut self) -> Result<u16, String> {
-        Ok(u16::from_le_bytes(
-            self.take(2)?.try_into().expect("two bytes"),
-        ))
+        self.0.u16().map_err(overrun)
     }
 
     fn u32(&mut self) -> Result<u32, String> {
-        Ok(u32::from_le_bytes(
-            self.take(4)?.try_into().expect("four bytes"),
-        ))
+        self.0.u32().map_err(overrun)
     }
 
     fn u64(&mut self) -> Result<u64, String> {
-        Ok(u64::from_le_bytes(
-            self.take(8)?.try_into().expect("eight bytes"),
-        ))
+        self.0.u64().map_err(overrun)
     }
 
     fn page(&mut self) -> Result<PageNo, String> {

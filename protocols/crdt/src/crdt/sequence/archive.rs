@@ -15,8 +15,10 @@
 
 use lz4_flex::block::{compress, decompress};
 
+use seedbed_codec::varint;
+
 use super::document::{Document, InsertionOrder};
-use super::encoding::{DecodeError, Reader, check_number, push_bytes, push_dot, push_varint};
+use super::encoding::{DecodeError, Reader, check_number, push_bytes, push_dot};
 use super::history::{CommonVersion, History};
 use super::run::{Change, Run, RunKind};
 use super::text::Text;
@@ -83,8 +85,8 @@ impl Document {
             return;
         };
         push_dot(head, out);
-        push_varint(u64::from(self.history.base_lamport), out);
-        push_varint(base.version.len() as u64, out);
+        varint::push(u64::from(self.history.base_lamport), out);
+        varint::push(base.version.len() as u64, out);
         for (actor, counter) in base.version.iter() {
             push_dot(Dot { actor, counter }, out);
         }
@@ -132,10 +134,10 @@ fn decode_base(reader: &mut Reader<'_>) -> Result<Document, DecodeError> {
 /// Appends all changes, sorted by actor.
 fn encode_changes(changes: &[Change<'_>], base_lamport: u32, out: &mut Vec<u8>) {
     let chains = changes.chunk_by(|left, right| left.first.actor == right.first.actor);
-    push_varint(chains.clone().count() as u64, out);
+    varint::push(chains.clone().count() as u64, out);
     for chain in chains {
-        push_varint(u64::from(chain[0].first.actor.0), out);
-        push_varint(chain.len() as u64, out);
+        varint::push(u64::from(chain[0].first.actor.0), out);
+        varint::push(chain.len() as u64, out);
         let mut previous = Previous::new(base_lamport);
         for change in chain {
             encode_run(change, &previous, out);
@@ -189,14 +191,14 @@ fn encode_run(change: &Change<'_>, previous: &Previous, out: &mut Vec<u8>) {
     let short_length = (length - 1).min(LONG) as u8;
     out.push(kind | has_parents | short_length << LENGTH_SHIFT);
     if length > LONG {
-        push_varint(u64::from(length - 1 - LONG), out);
+        varint::push(u64::from(length - 1 - LONG), out);
     }
     let distance = i64::from(position) - i64::from(previous.cursor);
-    push_varint((distance << 1 ^ distance >> 63) as u64, out);
+    varint::push((distance << 1 ^ distance >> 63) as u64, out);
     if has_parents != 0 {
-        push_varint(change.parents.len() as u64, out);
+        varint::push(change.parents.len() as u64, out);
         change.parents.iter().for_each(|dot| push_dot(*dot, out));
-        push_varint(u64::from(change.lamport - previous.lamport), out);
+        varint::push(u64::from(change.lamport - previous.lamport), out);
     }
 }
 
@@ -315,7 +317,7 @@ fn changes<'a>(runs: &'a [DecodedRun], inserted: &'a str) -> Result<Vec<Change<'
 
 /// Appends the length of a text and its LZ4 block.
 fn push_packed(text: &str, out: &mut Vec<u8>) {
-    push_varint(text.len() as u64, out);
+    varint::push(text.len() as u64, out);
     push_bytes(&compress(text.as_bytes()), out);
 }
 

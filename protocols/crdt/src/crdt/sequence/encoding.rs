@@ -1,5 +1,8 @@
 //! Reads and writes the fields that the encodings of this folder share.
 
+use seedbed_codec::ReadError;
+use seedbed_codec::varint::{self, VarintError};
+
 use super::SequenceError;
 use crate::versioning::{ActorId, Dot};
 
@@ -37,41 +40,42 @@ pub enum DecodeError {
     NotShortest,
 }
 
+impl From<ReadError> for DecodeError {
+    fn from(error: ReadError) -> Self {
+        match error {
+            ReadError::Truncated { needed, left } => Self::Truncated { needed, left },
+            ReadError::TrailingBytes(left) => Self::TrailingBytes(left),
+        }
+    }
+}
+
 /// The greatest counter, timestamp and position in an encoding. Memory has no room for as many
 /// events, so that sums of two don't overflow.
 const NUMBER_MAX: u64 = 1 << 30;
 
 /// Reads fields from the front of a slice.
 pub(super) struct Reader<'a> {
-    rest: &'a [u8],
+    fields: seedbed_codec::Reader<'a>,
 }
 
 impl<'a> Reader<'a> {
     pub(super) fn new(bytes: &'a [u8]) -> Self {
-        Self { rest: bytes }
+        Self {
+            fields: seedbed_codec::Reader::new(bytes),
+        }
     }
 
     pub(super) fn u8(&mut self) -> Result<u8, DecodeError> {
-        self.take(1).map(|bytes| bytes[0])
+        Ok(self.fields.u8()?)
     }
 
     pub(super) fn varint(&mut self) -> Result<u64, DecodeError> {
-        let mut value = 0;
-        for shift in (0..64).step_by(7) {
-            let byte = self.u8()?;
-            let bits = u64::from(byte & 0x7f);
-            value |= bits << shift;
-            if byte < 0x80 {
-                let is_shortest = byte > 0 || shift == 0;
-                let fits = bits << shift >> shift == bits;
-                return if is_shortest && fits {
-                    Ok(value)
-                } else {
-                    Err(DecodeError::OutOfRange(value))
-                };
+        self.fields.varint().map_err(|error| match error {
+            VarintError::Truncated => DecodeError::Truncated { needed: 1, left: 0 },
+            VarintError::TooLarge(value) | VarintError::Padded(value) => {
+                DecodeError::OutOfRange(value)
             }
-        }
-        Err(DecodeError::OutOfRange(value))
+        })
     }
 
     pub(super) fn number(&mut self) -> Result<u32, DecodeError> {
@@ -85,7 +89,8 @@ impl<'a> Reader<'a> {
     /// for all elements.
     pub(super) fn count(&mut self, element_bytes_min: u64) -> Result<usize, DecodeError> {
         let count = self.varint()?;
-        self.check(count.saturating_mul(element_bytes_min))?;
+        self.fields
+            .require(count.saturating_mul(element_bytes_min))?;
         Ok(count as usize)
     }
 
@@ -127,34 +132,16 @@ impl<'a> Reader<'a> {
     /// Bytes with their length before them.
     pub(super) fn bytes(&mut self) -> Result<&'a [u8], DecodeError> {
         let length = self.count(1)?;
-        self.take(length)
+        Ok(self.fields.take(length)?)
     }
 
     /// The number of bytes that are left.
     pub(super) fn left(&self) -> usize {
-        self.rest.len()
+        self.fields.rest().len()
     }
 
     pub(super) fn finish(self) -> Result<(), DecodeError> {
-        match self.rest.len() {
-            0 => Ok(()),
-            left => Err(DecodeError::TrailingBytes(left as u64)),
-        }
-    }
-
-    fn take(&mut self, length: usize) -> Result<&'a [u8], DecodeError> {
-        self.check(length as u64)?;
-        let (bytes, rest) = self.rest.split_at(length);
-        self.rest = rest;
-        Ok(bytes)
-    }
-
-    fn check(&self, needed: u64) -> Result<(), DecodeError> {
-        let left = self.rest.len() as u64;
-        if needed > left {
-            return Err(DecodeError::Truncated { needed, left });
-        }
-        Ok(())
+        Ok(self.fields.finish()?)
     }
 }
 
@@ -166,22 +153,13 @@ pub(super) fn check_number(value: u64) -> Result<(), DecodeError> {
     Ok(())
 }
 
-/// Appends an integer, 7 bits a byte, the lowest first. All bytes but the last have the highest bit.
-pub(super) fn push_varint(mut value: u64, out: &mut Vec<u8>) {
-    while value >= 0x80 {
-        out.push(value as u8 | 0x80);
-        value >>= 7;
-    }
-    out.push(value as u8);
-}
-
 pub(super) fn push_dot(dot: Dot, out: &mut Vec<u8>) {
-    push_varint(u64::from(dot.actor.0), out);
-    push_varint(dot.counter, out);
+    varint::push(u64::from(dot.actor.0), out);
+    varint::push(dot.counter, out);
 }
 
 /// Appends bytes with their length before them.
 pub(super) fn push_bytes(bytes: &[u8], out: &mut Vec<u8>) {
-    push_varint(bytes.len() as u64, out);
+    varint::push(bytes.len() as u64, out);
     out.extend_from_slice(bytes);
 }

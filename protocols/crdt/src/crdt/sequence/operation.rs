@@ -1,6 +1,8 @@
 //! Operations: edits as replicas send them to each other.
 
-use super::encoding::{DecodeError, Reader, push_bytes, push_dot, push_varint};
+use seedbed_codec::varint;
+
+use super::encoding::{DecodeError, Reader, push_bytes, push_dot};
 use super::run::{Change, Run, RunKind, character_count};
 use super::short_text::ShortText;
 use crate::versioning::Dot;
@@ -58,14 +60,14 @@ impl Operation {
     /// ```
     pub fn encode(&self, out: &mut Vec<u8>) {
         push_dot(self.first, out);
-        push_varint(self.parents.len() as u64, out);
+        varint::push(self.parents.len() as u64, out);
         self.parents
             .iter()
             .for_each(|parent| push_dot(*parent, out));
         let is_backspace = self.deletion.kind == RunKind::Backspace;
         let deleted = u64::from(self.deletion.length) * 2 + u64::from(is_backspace);
-        push_varint(deleted, out);
-        push_varint(u64::from(self.deletion.position), out);
+        varint::push(deleted, out);
+        varint::push(u64::from(self.deletion.position), out);
         push_bytes(self.inserted.as_bytes(), out);
     }
 

@@ -74,9 +74,10 @@ pub(super) fn replay(
             (&DATA, delta) => record.merge_data(&Data::decode(delta)?),
             (&EDITS, edits) => record.apply_edits(edits, settings)?,
             (&TYPED, rest) => {
-                let mut parts = Parts(rest);
+                let mut parts = Parts::new(rest);
                 let actor = ActorId(parts.small()?);
-                let edit = TextOperation::decode(parts.0).map_err(|error| error.to_string())?;
+                let edit =
+                    TextOperation::decode(parts.rest()).map_err(|error| error.to_string())?;
                 record.shared_text().edit(actor, edit)?;
             }
             (&ORDERED, edit) => {

@@ -43,7 +43,7 @@ pub(super) fn read_versions(
     parts: &mut Parts<'_>,
 ) -> Result<(), String> {
     let orphan = "a version without its predecessors";
-    while !parts.0.is_empty() {
+    while !parts.rest().is_empty() {
         let parent_count = parts.number()?;
         let id = parts.dot()?;
         let parents: Result<Vec<Dot>, String> = (0..parent_count).map(|_| parts.dot()).collect();
