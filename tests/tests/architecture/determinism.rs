@@ -1,0 +1,195 @@
+//! Nothing but the seed can influence a run.
+
+use seedbed_tests::sources::{Source, read};
+
+use super::{
+    crates, dependencies, have_no_word, name_only, page_says, portable_crates, sources,
+    sources_under, top_folder,
+};
+
+const NATIVE: &str = "sim/src/disk/file_disk";
+
+#[test]
+fn nothing_in_a_protocol_hangs_on_reference_counts_or_on_drop() {
+    page_says("nothing in an engine may depend on reference counts or on `Drop`");
+    let words = [
+        "strong_count",
+        "weak_count",
+        "Weak",
+        "Drop",
+        "try_unwrap",
+        "unwrap_or_clone",
+        "into_inner",
+        "get_mut",
+        "is_unique",
+        "ptr_eq",
+    ];
+    let on_arc: Vec<String> = words[3..]
+        .iter()
+        .map(|word| format!("Arc::{word}"))
+        .collect();
+    let mut forbidden: Vec<&str> = words[..3].to_vec();
+    forbidden.extend(on_arc.iter().map(String::as_str));
+    forbidden.push("Drop for");
+    have_no_word(&sources_under("protocols"), &forbidden);
+}
+
+#[test]
+fn nothing_outside_the_seed_reaches_a_world() {
+    page_says(
+        "`sim`, `protocols` and `scenarios` use no threads, sockets, real clocks, OS randomness or files, except in `FileDisk`.",
+    );
+    let words = [
+        "std::thread",
+        "thread_local",
+        "Mutex",
+        "RwLock",
+        "OnceLock",
+        "LazyLock",
+        "mpsc",
+        "await",
+        "std::net",
+        "std::time",
+        "SystemTime",
+        "std::fs",
+        "std::env",
+        "std::process",
+        "std::os",
+        "HashMap",
+        "HashSet",
+        "RandomState",
+        "DefaultHasher",
+        "OsRng",
+        "getrandom",
+        "thread_rng",
+        "println",
+        "eprintln",
+        "stdin",
+        "stdout",
+        "static mut",
+    ];
+    for crate_name in portable_crates() {
+        let (native, sources): (Vec<Source>, Vec<Source>) = sources(crate_name)
+            .into_iter()
+            .partition(|source| source.path.starts_with(NATIVE));
+        have_no_word(&sources, &words);
+        for source in &sources {
+            let of_std = source.names_of("std");
+            let outside = ["thread", "net", "time", "fs", "env", "process", "os", "io"];
+            let found: Vec<_> = outside
+                .iter()
+                .filter(|name| of_std.contains(**name))
+                .collect();
+            assert!(found.is_empty(), "{} uses {found:?} of std", source.path);
+        }
+        name_only(&sources, "std::sync", &["Arc"]);
+        let ordered = ["BTreeMap", "BTreeSet", "BinaryHeap", "VecDeque"];
+        name_only(&sources, "std::collections", &ordered);
+        let uses_files = |source: &Source| source.has_word("std::fs") || source.has_word("fs");
+        assert_eq!(
+            native.iter().any(uses_files),
+            crate_name == "sim",
+            "the one native module is {NATIVE}"
+        );
+    }
+}
+
+#[test]
+fn no_dependency_brings_in_what_is_banned() {
+    let banned = [
+        "tokio",
+        "async-std",
+        "rayon",
+        "crossbeam",
+        "rand",
+        "getrandom",
+        "chrono",
+        "time",
+        "libc",
+        "parking_lot",
+        "petname",
+        "uuid",
+        "ahash",
+        "hashbrown",
+        "reqwest",
+        "mio",
+    ];
+    for crate_name in portable_crates() {
+        for dependency in dependencies(crate_name) {
+            assert!(
+                !banned.contains(&dependency.as_str()),
+                "{crate_name} depends on {dependency}"
+            );
+        }
+        // A package inside another has its bans.
+        let folder = top_folder(crate_name);
+        let bans = read(&format!("{folder}/clippy.toml"));
+        for word in [
+            "HashMap",
+            "HashSet",
+            "Instant::now",
+            "thread::spawn",
+            "UdpSocket",
+        ] {
+            assert!(bans.contains(word), "{crate_name}/clippy.toml bans {word}");
+        }
+    }
+}
+
+#[test]
+fn the_kernels_state_holds_no_float_and_its_hot_path_no_trait_object() {
+    page_says("Time is integer nanoseconds");
+    page_says("nothing is boxed or encoded on the hot path");
+    let world: Vec<Source> = sources("sim")
+        .into_iter()
+        .filter(|source| !source.path.contains("/random/"))
+        .collect();
+    for source in world
+        .iter()
+        .filter(|source| !source.path.ends_with("/time.rs"))
+    {
+        assert!(!source.has_word("f64"), "{} has a float", source.path);
+        assert!(!source.has_word("f32"), "{} has a float", source.path);
+    }
+    // Times can be shown in milliseconds; that is all.
+    let time = world
+        .iter()
+        .find(|source| source.path.ends_with("/time.rs"));
+    let floats = time.expect("sim/src/time.rs").after_word("f64");
+    assert!(
+        floats.count() <= 4,
+        "times are shown as floats and never made from them"
+    );
+    for source in world
+        .iter()
+        .filter(|source| source.path.contains("/world/"))
+    {
+        assert!(
+            !source.has_word("dyn"),
+            "{} has a trait object",
+            source.path
+        );
+    }
+}
+
+#[test]
+fn one_place_runs_many_worlds_at_once() {
+    page_says("the one place where many worlds run at once");
+    let threads = [
+        "rayon",
+        "std::thread::spawn",
+        "thread::spawn",
+        "thread::Builder",
+    ];
+    let workers = "tui/src/cli/workers.rs";
+    for crate_name in crates() {
+        let (found, others): (Vec<Source>, Vec<Source>) = sources(crate_name)
+            .into_iter()
+            .partition(|source| source.path == workers);
+        have_no_word(&others, &threads);
+        assert_eq!(
+            found.iter().any(|s| s.has_word("rayon")),
+            crate_name == "tui"
+        );
+    }
+}

@@ -1,0 +1,140 @@
+//! The crates, their imports and their files follow the architecture page.
+
+use std::collections::BTreeSet;
+use std::fs;
+
+use seedbed_tests::sources::{Source, all, read, root};
+
+use super::{
+    IMPORTS, INCLUDE_README, TOP_FOLDERS, crates, dependencies, page_says, sources, table,
+    top_folder,
+};
+
+#[test]
+fn imports_go_one_way_only() {
+    page_says("A crate imports only the crates that are listed beside it.");
+    for (crate_name, allowed) in IMPORTS {
+        let own: Vec<String> = dependencies(crate_name)
+            .iter()
+            .filter_map(|name| Some(name.strip_prefix("seedbed-")?.to_owned()))
+            .collect();
+        assert_eq!(own, allowed, "{crate_name}/Cargo.toml");
+    }
+}
+
+#[test]
+fn every_nested_crate_has_a_rule_for_its_imports() {
+    let manifest = read("Cargo.toml");
+    let (_, members) = manifest
+        .split_once("members = [")
+        .expect("a list of members");
+    let (members, _) = members.split_once(']').expect("the end of the list");
+    let members: BTreeSet<&str> = members
+        .split('"')
+        .skip(1)
+        .step_by(2)
+        .filter(|member| !["book", "tests"].contains(&top_folder(member)))
+        .collect();
+    assert_eq!(members, IMPORTS.map(|(name, _)| name).into());
+}
+
+#[test]
+fn every_crate_starts_its_documentation_with_its_readme() {
+    for (crate_name, _) in IMPORTS {
+        let lib = read(&format!("{crate_name}/src/lib.rs"));
+        assert!(lib.starts_with(INCLUDE_README), "{crate_name}/src/lib.rs");
+        let package = table(crate_name, "[package]");
+        let is_packaged = package
+            .iter()
+            .any(|(key, value)| key == "include" && value.contains("\"README.md\""));
+        assert!(
+            is_packaged,
+            "{crate_name}/Cargo.toml does not include README.md"
+        );
+    }
+}
+
+#[test]
+fn the_root_holds_what_the_page_lists_and_nothing_else() {
+    let listed = [
+        "Cargo.toml",
+        "Cargo.lock",
+        "README.md",
+        "LICENSE",
+        "mdbook.toml",
+        ".gitattributes",
+        ".gitignore",
+        ".git",
+        ".ci",
+        ".cargo",
+        "target",
+    ];
+    for entry in fs::read_dir(root()).expect("the root can be read") {
+        let name = entry.expect("an entry").file_name();
+        let name = name.to_string_lossy().into_owned();
+        assert!(
+            listed.contains(&name.as_str()) || TOP_FOLDERS.contains(&name.as_str()),
+            "{name} does not belong in the root"
+        );
+    }
+    for crate_name in crates() {
+        page_says(&format!("{crate_name}/ "));
+    }
+}
+
+#[test]
+fn every_crate_keeps_the_workspaces_lints_and_no_code_is_unsafe() {
+    for crate_name in crates() {
+        let lints = table(crate_name, "[lints]");
+        assert_eq!(
+            lints,
+            [("workspace".to_owned(), "true".to_owned())],
+            "{crate_name}"
+        );
+        for source in sources(crate_name) {
+            assert!(!source.has_word("unsafe"), "{} is unsafe", source.path);
+        }
+    }
+}
+
+/// Files are mostly under 500 lines. An exception gets a line here that says why.
+#[test]
+fn files_are_short_enough_to_be_read_at_a_sitting() {
+    const LONGEST: usize = 800;
+    let exceptions: [(&str, &str); 0] = [];
+    let sources: Vec<Source> = TOP_FOLDERS.iter().flat_map(|name| all(name)).collect();
+    let length = |source: &Source| source.text.lines().count();
+    for source in &sources {
+        let is_excused = exceptions.iter().any(|(path, _)| *path == source.path);
+        assert!(
+            is_excused || length(source) <= LONGEST,
+            "{} has {} lines",
+            source.path,
+            length(source)
+        );
+    }
+    let long = sources.iter().filter(|source| length(source) > 500).count();
+    assert!(
+        long * 10 <= sources.len(),
+        "{long} of {} files are long",
+        sources.len()
+    );
+}
+
+#[test]
+fn every_folder_of_modules_begins_with_its_chapter() {
+    for crate_name in crates() {
+        for source in sources(crate_name) {
+            let is_chapter = ["mod.rs", "lib.rs", "main.rs"]
+                .iter()
+                .any(|name| source.path.ends_with(&format!("/{name}")));
+            assert!(
+                !is_chapter
+                    || source.text.starts_with("//!")
+                    || source.text.starts_with(INCLUDE_README),
+                "{} says nothing about itself",
+                source.path
+            );
+        }
+    }
+}

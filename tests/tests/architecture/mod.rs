@@ -1,0 +1,118 @@
+//! The walls of the architecture page stand, and what is said to be absent is absent.
+
+mod determinism;
+mod layout;
+mod modules;
+
+use seedbed_tests::sources::{Source, production, read};
+
+/// Each crate's folder, and the crates that it imports, without their `seedbed-` prefix. `book` and
+/// `tests` may import any crate.
+const IMPORTS: [(&str, &[&str]); 12] = [
+    ("sim", &[]),
+    ("protocols/codec", &[]),
+    ("protocols/storage", &["codec", "sim"]),
+    ("protocols/crdt", &["codec", "sim"]),
+    ("protocols", &["codec", "crdt", "sim", "storage"]),
+    ("scenarios/checkers", &["sim"]),
+    ("scenarios/text", &[]),
+    ("scenarios/import", &["checkers", "sim", "text"]),
+    ("scenarios/view", &["checkers", "sim", "text"]),
+    ("scenarios/store", &["sim", "storage", "text", "view"]),
+    (
+        "scenarios",
+        &[
+            "checkers",
+            "import",
+            "protocols",
+            "sim",
+            "store",
+            "text",
+            "view",
+        ],
+    ),
+    ("tui", &["scenarios", "sim"]),
+];
+
+const TOP_FOLDERS: [&str; 6] = ["sim", "protocols", "scenarios", "tui", "book", "tests"];
+
+/// The first line of each crate's `lib.rs`.
+const INCLUDE_README: &str = r#"#![doc = include_str!("../README.md")]"#;
+
+fn crates() -> impl Iterator<Item = &'static str> {
+    let names = IMPORTS.into_iter().map(|(name, _)| name);
+    names.chain(["book", "tests"])
+}
+
+/// Returns the crates that must be deterministic and compile for WebAssembly.
+fn portable_crates() -> impl Iterator<Item = &'static str> {
+    crates().filter(|name| ["sim", "protocols", "scenarios"].contains(&top_folder(name)))
+}
+
+fn top_folder(crate_name: &str) -> &str {
+    crate_name
+        .split_once('/')
+        .map_or(crate_name, |(top, _)| top)
+}
+
+/// Returns the production sources of a top-level crate and of the crates nested in it.
+fn sources_under(folder: &str) -> Vec<Source> {
+    let nested = crates().filter(|name| top_folder(name) == folder);
+    nested.flat_map(sources).collect()
+}
+
+/// Demands that the page still says what a test is about; whoever rewrites the sentence looks at the test too.
+fn page_says(sentence: &str) {
+    let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
+    let page = words(&read("book/src/contributing/architecture.md"));
+    assert!(
+        page.contains(&words(sentence)),
+        "the architecture page does not say: {sentence}"
+    );
+}
+
+fn sources(crate_name: &str) -> Vec<Source> {
+    let folder = if crate_name == "book" {
+        "book/preprocessor".to_owned()
+    } else {
+        format!("{crate_name}/src")
+    };
+    production(&folder)
+}
+
+/// Demands that of the crate `root` these sources name nothing but what is allowed.
+fn name_only(sources: &[Source], root: &str, allowed: &[&str]) {
+    for source in sources {
+        for name in source.names_of(root) {
+            assert!(
+                allowed.contains(&name.as_str()),
+                "{} uses {root}::{name}; allowed are {allowed:?}",
+                source.path
+            );
+        }
+    }
+}
+
+fn have_no_word(sources: &[Source], words: &[&str]) {
+    for source in sources {
+        for word in words {
+            assert!(!source.has_word(word), "{} has {word}", source.path);
+        }
+    }
+}
+
+/// The lines of one table of a crate's manifest, as key and value.
+fn table(crate_name: &str, header: &str) -> Vec<(String, String)> {
+    let manifest = read(&format!("{crate_name}/Cargo.toml"));
+    let table = manifest.lines().skip_while(|line| *line != header).skip(1);
+    table
+        .take_while(|line| !line.starts_with('['))
+        .filter_map(|line| line.split_once('='))
+        .map(|(key, value)| (key.trim().to_owned(), value.trim().to_owned()))
+        .collect()
+}
+
+fn dependencies(crate_name: &str) -> Vec<String> {
+    let table = table(crate_name, "[dependencies]");
+    table.into_iter().map(|(name, _)| name).collect()
+}

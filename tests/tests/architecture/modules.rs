@@ -1,0 +1,307 @@
+//! Each part of the code uses only the parts that the architecture page allows.
+
+use std::collections::BTreeSet;
+
+use seedbed_tests::sources::{Source, production};
+
+use super::{have_no_word, name_only, page_says, sources, sources_under};
+
+#[test]
+fn the_world_names_no_protocol() {
+    page_says("`sim` names no protocol.");
+    let words = [
+        "leader",
+        "follower",
+        "replica",
+        "replication",
+        "quorum",
+        "primary",
+        "hint",
+        "merkle",
+        "raft",
+        "sql",
+    ];
+    for source in sources("sim") {
+        let code = source.code.to_lowercase();
+        let found = words.iter().find(|word| {
+            code.split(|c: char| !c.is_alphabetic())
+                .any(|part| part == **word || part == format!("{word}s"))
+        });
+        assert_eq!(found, None, "{}", source.path);
+    }
+}
+
+#[test]
+fn protocols_know_the_contracts_and_not_the_world() {
+    page_says(
+        "`protocols` uses only the contracts of `sim` (process, context, disk, time, randomness, identifiers), never the world.",
+    );
+    page_says("`Instant` is the world's time, which no process ever sees");
+    let contracts = [
+        // The process and what it is lent.
+        "Process",
+        "Context",
+        "Halt",
+        "Outcome",
+        "Reason",
+        "TimerHandle",
+        "Power",
+        "Datum",
+        "Payload",
+        "Kind",
+        // The disk.
+        "Disk",
+        "DiskError",
+        "DiskCounters",
+        "OpenMode",
+        "Spent",
+        // Time as a node knows it, and randomness.
+        "Span",
+        "LocalInstant",
+        "WallTime",
+        "Stream",
+        // Identifiers.
+        "NodeId",
+        "RequestId",
+        "FileHandle",
+        "SyncTicket",
+        // A vector that forks share.
+        "ChunkedVec",
+    ];
+    name_only(&sources_under("protocols"), "seedbed_sim", &contracts);
+}
+
+#[test]
+fn checkers_see_the_history_alone() {
+    page_says("They see no replica, log or trace.");
+    let checkers = production("scenarios/checkers/src/checkers");
+    have_no_word(&checkers, &["seedbed_protocols"]);
+    name_only(&checkers, "seedbed_sim", &["EventId", "Instant", "Span"]);
+    // Measures see what checkers see, and no more: the next test but one. A search by halves sees nothing at all.
+    name_only(
+        &checkers,
+        "crate",
+        &["checkers", "ddmin", "history", "measures"],
+    );
+    let history = production("scenarios/checkers/src/history");
+    have_no_word(&history, &["seedbed_protocols"]);
+    name_only(&history, "seedbed_sim", &["EventId", "Instant", "Span"]);
+    name_only(&history, "crate", &["history"]);
+}
+
+#[test]
+fn reports_are_made_of_facts_and_not_of_runs() {
+    let reports = production("scenarios/src/report");
+    have_no_word(&reports, &["seedbed_protocols"]);
+    name_only(&reports, "seedbed_sim", &["EventId", "Instant", "Span"]);
+    name_only(
+        &reports,
+        "crate",
+        &[
+            "bounds",
+            "checkers",
+            "failovers",
+            "history",
+            "measures",
+            // What only some families have is told as the view has it.
+            "view",
+        ],
+    );
+    for source in &reports {
+        let views = source.names_of("crate::view");
+        let is_of_sections = source.path.ends_with("/sections.rs");
+        let only_sections = views
+            .iter()
+            .all(|it| it == "SectionView" || it == "ProtocolSection");
+        assert!(
+            is_of_sections || only_sections,
+            "{}: {views:?}",
+            source.path
+        );
+    }
+}
+
+#[test]
+fn failovers_are_told_from_reigns_and_histories() {
+    page_says("**Failovers** are derived from the history and from who led when, with which log");
+    let all = production("scenarios/checkers/src").into_iter();
+    let failovers: Vec<Source> = all
+        .filter(|source| source.path == "scenarios/checkers/src/failovers.rs")
+        .collect();
+    assert_eq!(failovers.len(), 1);
+    have_no_word(&failovers, &["seedbed_protocols"]);
+    name_only(&failovers, "seedbed_sim", &["EventId", "Instant", "Span"]);
+    name_only(&failovers, "crate", &["history"]);
+}
+
+#[test]
+fn measures_see_what_checkers_see() {
+    page_says("**Measures** see what checkers see, and report amounts instead of verdicts");
+    let measures = production("scenarios/checkers/src/measures");
+    have_no_word(&measures, &["seedbed_protocols"]);
+    name_only(&measures, "seedbed_sim", &["EventId", "Instant", "Span"]);
+    name_only(&measures, "crate", &["checkers", "history"]);
+}
+
+#[test]
+fn bounds_are_held_against_facts_and_not_against_runs() {
+    page_says("**Bounds** are compared with facts that a session gathers");
+    let bounds = production("scenarios/checkers/src/bounds");
+    have_no_word(&bounds, &["seedbed_protocols"]);
+    name_only(&bounds, "seedbed_sim", &["EventId", "Instant", "Span"]);
+    name_only(&bounds, "crate", &["failovers", "history", "measures"]);
+}
+
+#[test]
+fn only_sessions_know_the_world() {
+    page_says("In `scenarios`, only sessions know the world.");
+    for source in sources_under("scenarios") {
+        let is_session = source.path.contains("/session/");
+        assert!(is_session || !source.has_word("World"), "{}", source.path);
+    }
+}
+
+#[test]
+fn outside_of_the_families_nobody_names_a_protocol() {
+    page_says("nothing in `scenarios` or the program names a protocol");
+    let is_variant = |name: &String| name.starts_with(char::is_uppercase);
+    let all = [sources_under("scenarios"), sources("tui")].concat();
+    let is_family = |source: &&Source| source.path.starts_with("scenarios/src/families/");
+    let (families, others): (Vec<&Source>, Vec<&Source>) = all.iter().partition(is_family);
+    let named = |source: &Source| -> Vec<String> {
+        let variants = ["Protocol", "ServiceKind"].map(|it| source.names_of(it));
+        let variants = variants.into_iter().flatten().filter(is_variant);
+        // What replicas of all protocols share is no protocol.
+        let modules = source.names_of("seedbed_protocols::replication");
+        let modules = modules.into_iter().filter(|it| it != "state");
+        variants.chain(modules).collect()
+    };
+    assert!(families.iter().any(|source| !named(source).is_empty()));
+    for source in others {
+        let named = named(source);
+        assert!(named.is_empty(), "{}: {named:?}", source.path);
+    }
+}
+
+#[test]
+fn only_sessions_make_views() {
+    page_says("Panels and pictures draw it; only `scenarios` makes it.");
+    let views = [
+        "View",
+        "NodeView",
+        "LagSeries",
+        "ReignView",
+        "SectionView",
+        "MarkView",
+        "OperationView",
+        "AnomalyView",
+        "FaultView",
+        "MessageView",
+        "LogLine",
+        "ExpectationView",
+        "StorageView",
+        "InsideView",
+        "FactView",
+        "EventView",
+        "BarsView",
+        "RowView",
+        "PartView",
+        "TreeView",
+        "TreeLevelView",
+        "PageView",
+        "DiagramView",
+        "ArrowView",
+        "BandView",
+        "ClusterView",
+        "LinkView",
+        "CausalityView",
+    ];
+    let mut makers = BTreeSet::new();
+    for folder in ["scenarios", "tui", "book"] {
+        for source in sources_under(folder) {
+            if views.iter().any(|view| source.makes(view)) {
+                makers.insert(source.path);
+            }
+        }
+    }
+    let strangers: Vec<_> = makers
+        .iter()
+        // What an engine has inside is made ready in one place, for replicas and for stores by themselves.
+        .filter(|path| !path.starts_with("scenarios/src/session/"))
+        .filter(|path| !path.starts_with("scenarios/store/src/store/view/"))
+        .collect();
+    assert!(!makers.is_empty(), "sessions make views");
+    assert!(strangers.is_empty(), "{strangers:?} make views");
+}
+
+#[test]
+fn the_program_draws_views_and_computes_no_meaning() {
+    page_says("The program draws views and does not interpret runs.");
+    page_says(
+        "From `sim`, the program uses only basic types (identifiers, times, faults, the seed) and the real directory that `seedbed store` lends to an engine.",
+    );
+    let program = sources("tui");
+    have_no_word(&program, &["seedbed_protocols"]);
+    let words = [
+        "Instant",
+        "Span",
+        "NodeId",
+        "EventId",
+        "FaultId",
+        "Fault",
+        "Direction",
+        "InFlight",
+        "LinkTarget",
+        "Seed",
+        "FileDisk",
+        "ReadOnlyDisk",
+    ];
+    name_only(&program, "seedbed_sim", &words);
+    let panels = ["panels", "figures", "pages"]
+        .map(|it| production(&format!("tui/src/{it}")))
+        .concat();
+    name_only(&panels, "seedbed_scenarios", &["view"]);
+    name_only(
+        &production("tui/src/figures"),
+        "seedbed_scenarios",
+        &["view"],
+    );
+}
+
+#[test]
+fn what_is_drawn_and_updated_does_no_input_or_output() {
+    let pure = |source: &Source| {
+        let parts = [
+            "panels/",
+            "update",
+            "model/",
+            "menus/",
+            "pages/",
+            "figures/",
+            "host/",
+            "canvas.rs",
+            "draw",
+            "layout.rs",
+            "text.rs",
+            "theme.rs",
+        ];
+        parts
+            .iter()
+            .any(|part| source.path.starts_with(&format!("tui/src/{part}")))
+    };
+    let pure: Vec<Source> = sources("tui").into_iter().filter(pure).collect();
+    assert!(
+        pure.len() > 10,
+        "the interface has moved; tell this test where to"
+    );
+    let words = [
+        "std::fs",
+        "std::io",
+        "std::env",
+        "std::thread",
+        "stdout",
+        "println",
+    ];
+    have_no_word(&pure, &words);
+    name_only(&pure, "std::time", &["Duration"]);
+}
