@@ -2,6 +2,7 @@
 
 pub mod catalog;
 pub mod check;
+mod cluster;
 pub mod compare;
 pub mod course;
 pub mod draw;

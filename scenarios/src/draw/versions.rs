@@ -14,8 +14,8 @@ use super::canvas::Canvas;
 use super::page::{Picture, heading};
 use super::picture::MARGIN;
 use super::sections::graph;
+use crate::families::recorders::writes::{bare_graph, writes_in_history};
 use crate::history::{History, Place};
-use crate::session::sections::writes::{bare_graph, writes_in_history};
 
 /// More versions than this would be no picture.
 const VERSIONS_MAX: usize = 40;

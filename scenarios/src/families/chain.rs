@@ -9,14 +9,14 @@ use super::services::ServiceKind;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
 use super::{Ability, Family, Protocol, declared};
+use crate::cluster::Hosted;
 use crate::file::cluster::Members;
 use crate::file::model::{Cluster, Scenario, Service};
 use crate::file::reader::{Table, Value};
 use crate::file::write::text;
-use crate::session::host::Hosted;
 
-pub use seedbed_protocols::replication::chain::Settings;
 pub(super) use seedbed_protocols::replication::chain::Node;
+pub use seedbed_protocols::replication::chain::Settings;
 
 /// Who says which replicas are in a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -40,9 +40,15 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn refuses(&self, ability: Ability) -> Option<&'static str> {
+    fn abilities(&self) -> &'static [Ability] {
+        &[]
+    }
+
+    fn why_not(&self, ability: Ability) -> Option<&'static str> {
         match ability {
-            Ability::Routing | Ability::Guards => Some("in a chain, `reads` selects the replica that answers"),
+            Ability::Routing | Ability::Guards => {
+                Some("in a chain, `reads` selects the replica that answers")
+            }
             Ability::Partitions => Some("a chain holds all keys"),
             Ability::Upstreams => Some("each replica of a chain follows the one before it"),
             Ability::MayLead => Some("a chain has no leader"),
@@ -70,10 +76,6 @@ impl Family for Settings {
 
     fn note_kinds(&self) -> &'static [&'static str] {
         Note::KINDS
-    }
-
-    fn numbered_name(&self, index: usize) -> String {
-        format!("replica-{}", index + 1)
     }
 
     fn role_when_down(&self) -> Option<Role> {
@@ -121,9 +123,10 @@ pub(super) fn read_master(
     }
     let protocol = cluster.map(|it| &it.protocol);
     if matches!(protocol, Some(Protocol::SingleLeader(_))) {
-        kind.wrong("declares a master, but the cluster is not a chain", |problem| {
-            problem.expected("an `arbiter`, or `protocol = \"chain\"`")
-        });
+        kind.wrong(
+            "declares a master, but the cluster is not a chain",
+            |problem| problem.expected("an `arbiter`, or `protocol = \"chain\"`"),
+        );
     }
     let timeout = table.required("timeout", "a duration, such as \"500ms\"");
     let lease = table.optional("lease");
@@ -133,7 +136,9 @@ pub(super) fn read_master(
         && timeout <= settings.heartbeat
     {
         value.wrong("is not longer than a heartbeat", |problem| {
-            problem.expected("several heartbeats, so that one late heartbeat does not remove a replica")
+            problem.expected(
+                "several heartbeats, so that one late heartbeat does not remove a replica",
+            )
         });
     }
     let lease = match lease {
@@ -160,10 +165,7 @@ pub(super) fn check_master(root: &Table<'_>, cluster: Option<&Cluster>, services
     let is_chain = cluster.is_some_and(|it| matches!(it.protocol, Protocol::Chain(_)));
     if is_chain && !services.iter().any(is_master) {
         let expected = "a [[service]] of `kind = \"master\"`, with a `timeout`";
-        root.report(
-            |it| it.expected(expected),
-            "the chain has no master",
-        );
+        root.report(|it| it.expected(expected), "the chain has no master");
     }
 }
 

@@ -16,13 +16,13 @@ use seedbed_sim::{NodeId, Span};
 use super::external::ErasedFamily;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
-use super::{Ability, External, Family, Placement, Protocol, Upstream};
+use super::{Ability, External, Family, Protocol, Upstream};
+use crate::cluster::NodeType;
 use crate::file::cluster::Members;
 use crate::file::model::{Replica, Scenario};
 use crate::file::reader::Table;
 use crate::file::write::text;
 use crate::history::SetMerge;
-use crate::session::{Opening, Session};
 
 /// Plain data that a [`Scenario`] can hold.
 pub(super) trait Data: Clone + Debug + PartialEq + Send + Sync + 'static {}
@@ -96,8 +96,8 @@ impl<E: Extension> Extended<E> {
 }
 
 impl<E: Extension> ErasedFamily for Extended<E> {
-    fn open(&self, opening: Opening<'_>) -> Box<dyn Session> {
-        E::standard().on_nodes(opening)
+    fn node_type(&self) -> NodeType {
+        E::standard().node_type()
     }
 
     fn boxed_clone(&self) -> Box<dyn ErasedFamily> {
@@ -130,13 +130,13 @@ macro_rules! delegate {
 #[warn(clippy::missing_trait_methods)]
 impl<E: Extension> Family for Extended<E> {
     delegate! {
-        fn refuses(ability: Ability) -> Option<&'static str>;
+        fn abilities() -> &'static [Ability];
+        fn why_not(ability: Ability) -> Option<&'static str>;
+        fn transaction_keys(text: &str) -> Result<Vec<String>, String>;
         fn message_kinds() -> &'static [&'static str];
         fn note_kinds() -> &'static [&'static str];
         fn numbered_name(index: usize) -> String;
         fn leader() -> NodeId;
-        fn placement(scenario: &Scenario) -> Option<Placement>;
-        fn placement_at(scenario: &Scenario, at: Span) -> Option<Placement>;
         fn repair_round(scenario: &Scenario) -> Option<Span>;
         fn promises_every_replica() -> bool;
         fn elects() -> bool;

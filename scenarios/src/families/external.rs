@@ -1,7 +1,7 @@
 //! Protocols that are defined in other crates.
 //!
 //! The list of families is closed, so one entry stands for all external protocols. It hides the
-//! protocol's types behind a trait object, which reads its settings and opens its sessions.
+//! protocol's types behind a trait object, which reads its settings and starts its clusters.
 
 use std::any::Any;
 use std::fmt::Debug;
@@ -12,12 +12,11 @@ use seedbed_protocols::settings::Setting;
 use seedbed_sim::{NodeId, Span};
 
 use super::wiring::Wiring;
-use super::{Ability, Family, OnNodes, Protocol, declared};
+use super::{Ability, Family, Protocol, declared};
+use crate::cluster::{Hosted, NodeType};
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
 use crate::file::{REPLICAS_MAX, reader, write::text};
-use crate::session::host::Hosted;
-use crate::session::{Opening, Session};
 
 /// What scenario files need to know about a protocol of your own.
 ///
@@ -67,11 +66,6 @@ impl External {
         })
     }
 
-    /// Opens a session on the protocol's nodes.
-    pub(crate) fn open(&self, opening: Opening<'_>) -> Box<dyn Session> {
-        self.family.open(opening)
-    }
-
     fn settings<P: ExternalProtocol>(&self) -> Option<&P::Settings> {
         let family: &dyn Any = &*self.family;
         Some(&family.downcast_ref::<FamilyOf<P>>()?.0)
@@ -106,7 +100,7 @@ impl Debug for External {
 pub(super) trait ErasedFamily:
     Family + Any + Send + Sync + UnwindSafe + RefUnwindSafe
 {
-    fn open(&self, opening: Opening<'_>) -> Box<dyn Session>;
+    fn node_type(&self) -> NodeType;
     fn boxed_clone(&self) -> Box<dyn ErasedFamily>;
     fn equals(&self, other: &External) -> bool;
     fn as_debug(&self) -> &dyn Debug;
@@ -120,8 +114,8 @@ pub(super) trait ErasedFamily:
 struct FamilyOf<P: ExternalProtocol>(P::Settings);
 
 impl<P: ExternalProtocol> ErasedFamily for FamilyOf<P> {
-    fn open(&self, opening: Opening<'_>) -> Box<dyn Session> {
-        opening.call::<P>()
+    fn node_type(&self) -> NodeType {
+        NodeType::of::<P>()
     }
 
     fn boxed_clone(&self) -> Box<dyn ErasedFamily> {
@@ -138,10 +132,13 @@ impl<P: ExternalProtocol> ErasedFamily for FamilyOf<P> {
 }
 
 impl<P: ExternalProtocol> Family for FamilyOf<P> {
-    fn refuses(&self, ability: Ability) -> Option<&'static str> {
+    fn abilities(&self) -> &'static [Ability] {
         // These arrive in requests, which the process can refuse by itself.
-        let is_in_request = matches!(ability, Ability::DataTypes | Ability::CompareAndSet);
-        (!is_in_request).then_some("only built-in protocols support it")
+        &[Ability::DataTypes, Ability::CompareAndSet]
+    }
+
+    fn why_not(&self, _: Ability) -> Option<&'static str> {
+        Some("only built-in protocols support it")
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
@@ -154,10 +151,6 @@ impl<P: ExternalProtocol> Family for FamilyOf<P> {
 
     fn note_kinds(&self) -> &'static [&'static str] {
         P::NOTE_KINDS
-    }
-
-    fn numbered_name(&self, index: usize) -> String {
-        format!("replica-{}", index + 1)
     }
 
     fn read(&mut self, table: &reader::Table<'_>, members: &Members<'_, '_>) {

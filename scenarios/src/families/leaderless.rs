@@ -7,15 +7,18 @@ mod unused;
 use seedbed_protocols::inspect::Role;
 use seedbed_protocols::replication::leaderless::rings::members as members_of;
 use seedbed_protocols::replication::leaderless::{
-    Conflicts, Change, Config, Coordination, Extensions, Message, Note, Planted, ReadRepair, Restore, SETTINGS, Speculation,
+    Change, Config, Conflicts, Coordination, Extensions, Message, Note, Planted, ReadRepair,
+    Restore, SETTINGS, Speculation,
 };
 use seedbed_sim::{NodeId, Span};
 
 use self::extended::Extended;
-use super::unused::UnusedSettings;
 use super::recorders::QuorumLog;
+use super::unused::UnusedSettings;
 use super::wiring::Wiring;
-use super::{Ability, Family, Placement, Protocol, declared};
+use super::{Ability, Family, Protocol, declared};
+use crate::cluster::Hosted;
+use crate::cluster::recorder::Recorder;
 use crate::file::cluster::Members;
 use crate::file::level::check_level;
 use crate::file::model::{Replica, Scenario};
@@ -24,8 +27,6 @@ use crate::file::reader::{Table, Value};
 use crate::file::script::read_moment;
 use crate::file::write::{inline, text};
 use crate::history::SetMerge;
-use crate::session::host::Hosted;
-use crate::session::sections::recorder::Recorder;
 
 pub(super) use seedbed_protocols::replication::leaderless::Node;
 pub use seedbed_protocols::replication::leaderless::Settings;
@@ -53,18 +54,25 @@ pub(crate) fn quorums_alone(copies: u32, timeout: Span) -> Protocol {
 
 /// The settings and extensions for the nodes of a leaderless scenario.
 fn configured(scenario: &Scenario) -> (Settings, Extensions) {
-    let (settings, extensions) = extended::parts(&scenario.cluster.protocol).expect("a leaderless scenario");
+    let (settings, extensions) =
+        extended::parts(&scenario.cluster.protocol).expect("a leaderless scenario");
     let settings = Settings {
         client_timeout: scenario.cluster.client_timeout,
         ..with_sites(settings, &scenario.replicas)
     };
-    (settings, extensions::fitted(&extensions, &scenario.replicas))
+    (
+        settings,
+        extensions::fitted(&extensions, &scenario.replicas),
+    )
 }
 
 fn with_sites(settings: &Settings, replicas: &[Replica]) -> Settings {
     let names = site_names(replicas);
     Settings {
-        sites: replicas.iter().map(|it| site_number(&names, &it.site)).collect(),
+        sites: replicas
+            .iter()
+            .map(|it| site_number(&names, &it.site))
+            .collect(),
         ..settings.clone()
     }
 }
@@ -82,7 +90,10 @@ fn site_names(replicas: &[Replica]) -> Vec<&str> {
 
 /// The number of a site. One without replicas gets the next.
 fn site_number(names: &[&str], site: &str) -> u32 {
-    names.iter().position(|it| *it == site).unwrap_or(names.len()) as u32
+    names
+        .iter()
+        .position(|it| *it == site)
+        .unwrap_or(names.len()) as u32
 }
 
 fn copies_max(settings: &Settings, extensions: &Extensions, replicas: &[Replica]) -> u32 {
@@ -93,7 +104,8 @@ fn fixed_setting(old: &Settings, extensions: &Extensions, new: &Protocol) -> Opt
     let (new, new_extensions) = extended::parts(new)?;
     if old.copies != new.copies || extensions.replication != new_extensions.replication {
         Some("its number of copies, except by an entry of `replication` with an `at`")
-    } else if old.virtual_nodes != new.virtual_nodes || old.cluster_per_site != new.cluster_per_site {
+    } else if old.virtual_nodes != new.virtual_nodes || old.cluster_per_site != new.cluster_per_site
+    {
         Some("which replicas hold a key, because nothing would move the data")
     } else if old.conflicts != new.conflicts {
         Some("how it resolves conflicts, because stored versions follow the old rule")
@@ -105,10 +117,15 @@ fn fixed_setting(old: &Settings, extensions: &Extensions, new: &Protocol) -> Opt
 }
 
 impl Family for Settings {
-    fn refuses(&self, ability: Ability) -> Option<&'static str> {
+    fn abilities(&self) -> &'static [Ability] {
+        &[Ability::DataTypes, Ability::Levels, Ability::CompareAndSet]
+    }
+
+    fn why_not(&self, ability: Ability) -> Option<&'static str> {
         match ability {
-            Ability::DataTypes | Ability::Levels | Ability::CompareAndSet => None,
-            Ability::Routing | Ability::Guards => Some("the levels `read` and `write` decide which replicas answer"),
+            Ability::Routing | Ability::Guards => {
+                Some("the levels `read` and `write` decide which replicas answer")
+            }
             Ability::Partitions => Some("the ring places each key"),
             Ability::Upstreams => Some("no replica follows another"),
             Ability::MayLead => Some("there is no leader"),
@@ -116,6 +133,7 @@ impl Family for Settings {
             Ability::LongReads => Some("replicas answer reads immediately"),
             Ability::Numbers => Some("there is no leader to assign numbers"),
             Ability::Statements => Some("there are no tables"),
+            _ => None,
         }
     }
 
@@ -135,22 +153,8 @@ impl Family for Settings {
         Note::KINDS
     }
 
-    fn numbered_name(&self, index: usize) -> String {
-        format!("replica-{}", index + 1)
-    }
-
     fn role_when_down(&self) -> Option<Role> {
         Some(Role::Replica)
-    }
-
-    fn placement(&self, scenario: &Scenario) -> Option<Placement> {
-        self.placement_at(scenario, Span::MAX)
-    }
-
-    fn placement_at(&self, scenario: &Scenario, at: Span) -> Option<Placement> {
-        let (settings, extensions) = configured(scenario);
-        let clusters = settings.clusters_with(&extensions);
-        Some(Box::new(move |key| clusters.replicas_at(key.as_bytes(), at)))
     }
 
     fn copies_max(&self, replicas: &[Replica]) -> Option<u32> {
@@ -200,7 +204,11 @@ impl Family for Settings {
         }
         (extensions != Extensions::default()).then(|| {
             let settings = self.clone();
-            Extended { settings, extensions }.into_protocol()
+            Extended {
+                settings,
+                extensions,
+            }
+            .into_protocol()
         })
     }
 
@@ -219,7 +227,9 @@ impl Family for Settings {
                     text::quoted(&format!("p{}", f64::from(per_mille) / 10.0))
                 }
             },
-            "anti_entropy_every" => self.anti_entropy_every.map_or_else(|| text::quoted("never"), text::duration),
+            "anti_entropy_every" => self
+                .anti_entropy_every
+                .map_or_else(|| text::quoted("never"), text::duration),
             "restore" => {
                 let restores = self.restores.iter().map(|it| {
                     inline(&[
@@ -258,7 +268,11 @@ impl Family for Settings {
 }
 
 /// Reads `membership = [{ at = "1s", join = "replica-4" }, { at = "2s", leave = "replica-1" }]`.
-fn read_changes(value: &Value<'_>, cluster_per_site: bool, members: &Members<'_, '_>) -> Vec<Change> {
+fn read_changes(
+    value: &Value<'_>,
+    cluster_per_site: bool,
+    members: &Members<'_, '_>,
+) -> Vec<Change> {
     let mut all: Vec<Change> = Vec::new();
     let example = "changes, such as `{ at = \"1s\", join = \"replica-4\" }`";
     for item in value.items(example, CHANGES_MAX).unwrap_or_default() {
@@ -275,10 +289,15 @@ fn read_changes(value: &Value<'_>, cluster_per_site: bool, members: &Members<'_,
                 }
                 (false, leaves)
             }
-            None => (true, table.required("join", "a replica, or `leave` with one")),
+            None => (
+                true,
+                table.required("join", "a replica, or `leave` with one"),
+            ),
         };
         table.finish();
-        let node = replica.as_ref().and_then(|value| members.names.replica(value));
+        let node = replica
+            .as_ref()
+            .and_then(|value| members.names.replica(value));
         let (Some(at), Some(replica), Some(node)) = (at, replica, node) else {
             continue;
         };
@@ -299,7 +318,8 @@ fn read_changes(value: &Value<'_>, cluster_per_site: bool, members: &Members<'_,
     // Each cluster has a ring.
     let is_empty = |site: &str| {
         let is_here = |index: usize| !cluster_per_site || replicas[index].site == site;
-        let has_member = |it: &Vec<bool>| (0..replicas.len()).any(|index| it[index] && is_here(index));
+        let has_member =
+            |it: &Vec<bool>| (0..replicas.len()).any(|index| it[index] && is_here(index));
         !all_members.iter().all(has_member)
     };
     if replicas.iter().any(|it| is_empty(&it.site)) {
@@ -312,7 +332,9 @@ fn read_changes(value: &Value<'_>, cluster_per_site: bool, members: &Members<'_,
 
 /// Reads a duration or `"never"`.
 fn read_period(table: &Table<'_>, value: &Value<'_>) -> Option<Span> {
-    let is_word = ["never", "off", "none"].iter().any(|it| table.says("anti_entropy_every", it));
+    let is_word = ["never", "off", "none"]
+        .iter()
+        .any(|it| table.says("anti_entropy_every", it));
     if is_word {
         value.one_of(&[("never", ())]);
         return None;
@@ -364,14 +386,21 @@ fn read_restores(value: &Value<'_>, members: &Members<'_, '_>) -> Vec<Restore> {
                 problem.expected("a later time than `backup`")
             });
         }
-        Some(Restore { backup, at, node: node? })
+        Some(Restore {
+            backup,
+            at,
+            node: node?,
+        })
     };
     items.into_iter().filter_map(read).collect()
 }
 
 fn written_change(change: &Change, replica: &str) -> String {
     let verb = if change.joins { "join" } else { "leave" };
-    inline(&[("at", text::duration(change.at)), (verb, text::quoted(replica))])
+    inline(&[
+        ("at", text::duration(change.at)),
+        (verb, text::quoted(replica)),
+    ])
 }
 
 impl Hosted for Node {
@@ -379,7 +408,11 @@ impl Hosted for Node {
 
     fn configs(scenario: &Scenario, planted: Planted) -> Vec<Config> {
         let (settings, extensions) = configured(scenario);
-        let nodes = Settings { planted, ..settings }.nodes_with(&extensions);
+        let nodes = Settings {
+            planted,
+            ..settings
+        }
+        .nodes_with(&extensions);
         let sites = site_names(&scenario.replicas);
         let replicas = scenario.replicas.iter();
         let replicas = replicas.map(|it| nodes.replica(it.storage.clone()));
@@ -390,6 +423,19 @@ impl Hosted for Node {
 
     fn is_same_config(a: &Config, b: &Config) -> bool {
         a == b
+    }
+
+    fn replicas_of<'a>(
+        config: &Config,
+        _: &dyn Fn(NodeId) -> Option<&'a Self>,
+        key: &str,
+        at: Span,
+    ) -> Option<Vec<NodeId>> {
+        let clusters = match config {
+            Config::Replica(replica) => &replica.clusters,
+            Config::Client(client) => &client.clusters,
+        };
+        Some(clusters.replicas_at(key.as_bytes(), at))
     }
 
     fn milestone(note: &Note, name: &dyn Fn(NodeId) -> String) -> Option<String> {

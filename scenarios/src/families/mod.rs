@@ -11,23 +11,35 @@
 //!   families! { single_leader, chain, tables, leaderless, multi_leader }
 //!        ├─► Protocol         its settings, as a scenario holds them
 //!        ├─► Family           what files, shrinking and warnings ask of it
-//!        └─► OnNodes          whoever is generic over its nodes: sessions and other hosts
+//!        ├─► OnNodes          code that is generic over its nodes: other hosts
+//!        └─► NodeType         how a session starts its cluster
 //! ```
 //!
 //! - **Settings** are declared beside the protocol, [once](seedbed_protocols::settings), and read, written and put back to their
 //!   defaults from there ([`declared`]). What takes more than a value to say has a reader and a writer in the family's folder.
-//! - **Abilities** ([`Ability`]): what a family lacks it refuses, by name and with a reason, when a file asks for it.
+//! - **Abilities** ([`Ability`]): a family lists the abilities that it has. A file that needs any other is refused, with a reason.
 //! - **Unused settings** ([`unused`]): a setting that is valid but has no effect gets a warning, and the file still runs.
 //! - **Services** ([`services`]): nodes that are neither replicas nor clients belong to a family too.
 //! - **External protocols** ([`ExternalProtocol`]) are defined in other crates, and need no line in the list.
 
+// The families are declared here and not by `families!`, because rustfmt does not look into macros.
+mod chain;
+#[cfg(feature = "echo")]
+mod echo;
+mod leaderless;
+mod multi_leader;
+mod single_leader;
+mod tables;
+
+mod ability;
 pub(crate) mod bugs;
 pub(crate) mod declared;
 mod extended;
 mod external;
 mod milestones;
-mod recorders;
+pub(crate) mod recorders;
 pub(crate) mod services;
+pub(crate) mod statements;
 pub(crate) mod unused;
 mod wiring;
 
@@ -36,13 +48,14 @@ use seedbed_sim::{NodeId, Span};
 
 use self::unused::UnusedSettings;
 use self::wiring::Wiring;
+use crate::cluster::{Hosted, NodeType};
 use crate::file::cluster::Members;
 use crate::file::model::{Replica, Scenario};
 use crate::file::reader;
 use crate::file::write::text;
 use crate::history::SetMerge;
-use crate::session::host::Hosted;
 
+pub(crate) use ability::{Ability, who_can};
 pub use chain::Settings as Chain;
 pub use external::{External, ExternalProtocol};
 pub use leaderless::Settings as Leaderless;
@@ -56,16 +69,14 @@ pub use seedbed_protocols::replication::single_leader::{
 pub use seedbed_protocols::replication::tables::LogKind;
 pub use services::{Master, ServiceKind};
 pub use single_leader::Settings as SingleLeader;
+pub(crate) use statements::read_statements;
 pub use tables::Settings as Tables;
-pub(crate) use tables::{filled_in, read_statement, read_statements, table_of};
 
 /// The protocols that a file may name, each with its default settings.
 pub(crate) type Catalog = [(&'static str, fn() -> Protocol)];
 
 macro_rules! families {
     ($($(#[$about:meta])* $name:literal $variant:ident $module:ident $(if $cfg:meta)?,)+) => {
-        $($(#[cfg($cfg)])? mod $module;)+
-
         /// A replication protocol and its settings.
         #[derive(Clone, Debug, PartialEq)]
         pub enum Protocol {
@@ -113,13 +124,21 @@ macro_rules! families {
                 self.family().note_kinds()
             }
 
+            /// Returns the functions that depend on the type of the protocol's nodes.
+            pub(crate) fn node_type(&self) -> NodeType {
+                match self {
+                    $($(#[cfg($cfg)])? Self::$variant(_) => NodeType::of::<$module::Node>(),)+
+                    Self::External(external) => external.family.node_type(),
+                }
+            }
+
             /// Calls whoever is generic over nodes with those of this protocol.
             pub(crate) fn on_nodes<C: OnNodes>(&self, caller: C) -> C::Output {
                 match self {
                     $($(#[cfg($cfg)])? Self::$variant(_) => caller.call::<$module::Node>(),)+
                     Self::External(external) => match external.family.built_in() {
                         Some(protocol) => protocol.on_nodes(caller),
-                        None => caller.call_external(external),
+                        None => caller.call_external(),
                     },
                 }
             }
@@ -151,53 +170,35 @@ pub(crate) trait OnNodes {
     fn call<P: Hosted>(self) -> Self::Output;
 
     /// Does it for a protocol whose node type this crate cannot name.
-    fn call_external(self, external: &External) -> Self::Output;
+    fn call_external(self) -> Self::Output;
 }
 
-/// What not every family can do.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub(crate) enum Ability {
-    /// Clients say where they read.
-    Routing,
-    /// And may have a [guard](Guard).
-    Guards,
-    /// Each replica has some of the keys.
-    Partitions,
-    /// A follower follows another.
-    Upstreams,
-    /// A replica may be kept from leading.
-    MayLead,
-    /// Followers apply late, or side by side.
-    LateApply,
-    /// A read may take a replica long.
-    LongReads,
-    /// The store gives numbers to keys.
-    Numbers,
-    /// Operations are statements about tables.
-    Statements,
-    /// Keys may hold counters, sets and lists.
-    DataTypes,
-    /// Requests say how many replicas must answer.
-    Levels,
-    /// A write can depend on what the key holds.
-    CompareAndSet,
+/// Returns the default name of a replica in a cluster that starts with a leader and followers.
+fn leader_or_follower(index: usize) -> String {
+    match index {
+        0 => "leader".to_owned(),
+        _ => format!("follower-{index}"),
+    }
 }
-
-/// Which protocols can do it, for people: `` `single-leader` ``, `` `a` or `b` ``.
-pub(crate) fn who_can(ability: Ability) -> String {
-    let can = |standard: &fn() -> Protocol| standard().family().refuses(ability).is_none();
-    let able = CATALOG.iter().filter(|(_, standard)| can(standard));
-    let names: Vec<String> = able.map(|(name, _)| format!("`{name}`")).collect();
-    names.join(" or ")
-}
-
-/// Says which replicas hold a key.
-pub(crate) type Placement = Box<dyn Fn(&str) -> Vec<NodeId>>;
 
 /// What a family of protocols brings to scenarios. It is implemented by its settings.
 pub(crate) trait Family {
-    /// Why it can't do something; `None`: it can.
-    fn refuses(&self, ability: Ability) -> Option<&'static str>;
+    /// The optional features that the protocol supports.
+    fn abilities(&self) -> &'static [Ability];
+
+    /// Explains why the protocol lacks an ability. By default, the refusal only names the ability.
+    fn why_not(&self, _: Ability) -> Option<&'static str> {
+        None
+    }
+
+    /// Parses a transaction, for families with [`Ability::Statements`]. Returns the keys or tables
+    /// that it accesses; the history files the operation under the first.
+    ///
+    /// # Errors
+    /// A noun phrase that describes the syntax error.
+    fn transaction_keys(&self, _text: &str) -> Result<Vec<String>, String> {
+        Ok(Vec::new())
+    }
 
     /// The kinds of its messages, by which files name them.
     fn message_kinds(&self) -> &'static [&'static str];
@@ -207,25 +208,12 @@ pub(crate) trait Family {
 
     /// What replicas are called of which a file only says how many there are.
     fn numbered_name(&self, index: usize) -> String {
-        match index {
-            0 => "leader".to_owned(),
-            _ => format!("follower-{index}"),
-        }
+        format!("replica-{}", index + 1)
     }
 
     /// The replica that takes the writes at first.
     fn leader(&self) -> NodeId {
         NodeId(0)
-    }
-
-    /// Which replicas hold a key, where each key has replicas of its own; `None`: all do, or those of its partition.
-    fn placement(&self, _: &Scenario) -> Option<Placement> {
-        None
-    }
-
-    /// The same at a time since the start, where replicas of a key change during a run.
-    fn placement_at(&self, scenario: &Scenario, _at: Span) -> Option<Placement> {
-        self.placement(scenario)
     }
 
     /// The most replicas that a key has, which bounds the levels of requests; `None` without levels.

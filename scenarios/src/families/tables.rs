@@ -23,24 +23,15 @@ use seedbed_protocols::replication::tables::{
 };
 use seedbed_sim::{NodeId, Span, stable_hash};
 
-use super::{Ability, Family, Protocol, declared, who_can};
-use crate::file::TEXT_BYTES_MAX;
+use super::{Ability, Family, Protocol, declared};
+use crate::cluster::Hosted;
 use crate::file::cluster::Members;
 use crate::file::model::{self, Scenario};
-use crate::file::reader::{Table, Value};
+use crate::file::reader::Table;
 use crate::file::write::text;
-use crate::session::host::Hosted;
 
-pub use seedbed_protocols::replication::tables::Settings;
 pub(super) use seedbed_protocols::replication::tables::Node;
-
-/// The most statements of a load.
-const LOAD_STATEMENTS_MAX: usize = 100;
-
-/// What stands in a load's statement for the number of a key.
-const KEY: &str = "{key}";
-/// And for a text that no other operation has.
-const VALUE: &str = "{value}";
+pub use seedbed_protocols::replication::tables::Settings;
 
 /// As it is where a file says nothing.
 pub(super) fn standard() -> Settings {
@@ -48,9 +39,12 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn refuses(&self, ability: Ability) -> Option<&'static str> {
+    fn abilities(&self) -> &'static [Ability] {
+        &[Ability::Routing, Ability::Statements]
+    }
+
+    fn why_not(&self, ability: Ability) -> Option<&'static str> {
         match ability {
-            Ability::Routing | Ability::Statements => None,
             Ability::Guards => Some(
                 "with `protocol = \"tables\"`, clients read from the leader, from any follower or from a sticky one",
             ),
@@ -60,9 +54,22 @@ impl Family for Settings {
             Ability::LateApply => Some("replicas with tables apply transactions immediately"),
             Ability::LongReads => Some("replicas with tables answer reads immediately"),
             Ability::Numbers => Some("with tables, use an AUTO_INCREMENT column"),
-            Ability::DataTypes | Ability::CompareAndSet => Some("with tables, use an UPDATE statement"),
+            Ability::DataTypes | Ability::CompareAndSet => {
+                Some("with tables, use an UPDATE statement")
+            }
             Ability::Levels => Some("with tables, one replica answers"),
+            _ => None,
         }
+    }
+
+    fn numbered_name(&self, index: usize) -> String {
+        super::leader_or_follower(index)
+    }
+
+    fn transaction_keys(&self, text: &str) -> Result<Vec<String>, String> {
+        let statements = parse(text).map_err(|error| error.to_string())?;
+        let tables = statements.iter().filter_map(Statement::table);
+        Ok(tables.map(ToString::to_string).collect())
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
@@ -118,73 +125,6 @@ impl Family for Settings {
 
     fn leave_out_sizes(&mut self) {
         self.heartbeat = Span::ZERO;
-    }
-}
-
-/// Reads the statement of a step.
-pub(crate) fn read_statement(table: &Table<'_>, protocol: Option<&Protocol>) -> Option<String> {
-    let value = table.required("statement", "a statement, such as \"DELETE FROM orders\"")?;
-    check_protocol(&value, protocol);
-    let text = value.text(TEXT_BYTES_MAX)?;
-    is_sound(&value, text).then(|| text.to_owned())
-}
-
-/// Reads the statements of a load.
-pub(crate) fn read_statements(
-    value: &Value<'_>,
-    protocol: Option<&Protocol>,
-) -> Option<Vec<String>> {
-    check_protocol(value, protocol);
-    let items = value.items("statements", LOAD_STATEMENTS_MAX)?;
-    if items.is_empty() {
-        value.wrong("is empty", |problem| {
-            problem.expected("at least one statement")
-        });
-    }
-    let mut all = Vec::new();
-    for item in items {
-        let text = item.text(TEXT_BYTES_MAX)?;
-        if is_sound(&item, &filled_in(text, 0, "x")) {
-            all.push(text.to_owned());
-        }
-    }
-    Some(all)
-}
-
-/// A statement of a load for one operation.
-pub(crate) fn filled_in(text: &str, key: u64, value: &str) -> String {
-    text.replace(KEY, &key.to_string()).replace(VALUE, value)
-}
-
-/// The table that a transaction is about: that of its first statement that has one.
-///
-/// # Errors
-/// What is wrong with the text.
-fn read_table(text: &str) -> Result<String, String> {
-    let statements = parse(text).map_err(|error| error.to_string())?;
-    let table = statements.iter().find_map(Statement::table);
-    Ok(table.map_or(String::new(), ToString::to_string))
-}
-
-/// The same of a transaction that has been read before.
-pub(crate) fn table_of(text: &str) -> String {
-    read_table(text).unwrap_or_default()
-}
-
-/// Whether a text is a transaction. Where it is none, that is told.
-fn is_sound(value: &Value<'_>, text: &str) -> bool {
-    let read = read_table(text);
-    if let Err(error) = &read {
-        value.wrong(&format!("has {error}"), |problem| problem);
-    }
-    read.is_ok()
-}
-
-/// Statements are about tables, and only one protocol has them.
-fn check_protocol(value: &Value<'_>, protocol: Option<&Protocol>) {
-    if protocol.is_some_and(|it| it.family().refuses(Ability::Statements).is_some()) {
-        let able = who_can(Ability::Statements).replace('`', "\"");
-        value.out_of_place(&format!("statements require `protocol = {able}`"));
     }
 }
 

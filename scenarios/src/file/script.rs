@@ -10,7 +10,8 @@ use super::names::Names;
 use super::near::{nearest, quoted};
 use super::reader::{Table, Value};
 use super::{KEY_BYTES_MAX, STEPS_MAX, TEXT_BYTES_MAX};
-use crate::families::{Ability, Family, read_statement, table_of, who_can};
+use crate::families::statements::{first_key, read_statement};
+use crate::families::{Ability, Family, who_can};
 use crate::history::Function;
 
 /// What a step can do, and the function of histories that it is.
@@ -103,8 +104,10 @@ impl<'a> Script<'a, '_> {
         }
         let key = text;
         let function = verb.and_then(|name| self.read_function(table, name, key));
-        let about = match &function {
-            Some(Function::Execute(statement)) => table_of(&statement.to_string()),
+        let about = match (&function, self.protocol) {
+            (Some(Function::Execute(text)), Some(protocol)) => {
+                first_key(protocol, &text.to_string())
+            }
             _ => key.unwrap_or_default().to_owned(),
         };
         let replica = table.optional("replica");

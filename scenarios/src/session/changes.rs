@@ -1,16 +1,14 @@
 //! Performs a scenario's timed changes. Each leaves a note in the trace that says what it did.
 
 use seedbed_sim::{
-    Datum, Direction, EventId, Fault, FaultId, Instant, Kind, MessageAction, NodeId, Observer,
-    TraceLevel,
+    Direction, EventId, Fault, FaultId, Instant, Kind, MessageAction, NodeId, TraceLevel,
 };
 
 use super::core::Core;
 use super::event_text;
 use super::faults::FaultEntry;
 use super::plan::Plan;
-use super::protocol::{Hosted, node_specs};
-use crate::families::{External, OnNodes};
+use crate::cluster::StepLog;
 use crate::file::model::{ChangeAction, FaultSelector, MessageSelector, Scenario};
 use crate::file::write::kind_in_files;
 
@@ -23,24 +21,19 @@ pub(super) struct ChangeLog {
     pub(super) warnings: Vec<String>,
 }
 
-impl<P: Hosted> Core<P> {
+impl Core {
     /// Performs the change with this index. For a `lift`, returns the fault that the caller must lift.
     #[cold]
     pub(super) fn change(
         &mut self,
         plan: &Plan,
         index: usize,
-        observer: &mut impl Observer<P>,
+        log: &mut StepLog,
     ) -> Option<FaultId> {
         let missing = match &plan.scenario.changes[index].action {
             ChangeAction::Set { assignments, .. } => {
-                self.annotate(
-                    plan,
-                    NodeId(0),
-                    &describe_assignments(assignments),
-                    observer,
-                );
-                self.reconfigure(plan, index, observer);
+                self.annotate(plan, NodeId(0), &describe_assignments(assignments), log);
+                self.reconfigure(plan, index, log);
                 return None;
             }
             ChangeAction::Lift(selector) => match find_fault(&self.lifecycle.faults, selector) {
@@ -48,33 +41,28 @@ impl<P: Hosted> Core<P> {
                 None => "no such fault is active",
             },
             ChangeAction::Message(selector, action) => {
-                if self.intercept(plan, selector, *action, observer) {
+                if self.intercept(plan, selector, *action, log) {
                     return None;
                 }
                 "no such message is in flight"
             }
         };
-        let now = self.world.now();
-        self.annotate(plan, NodeId(0), missing, observer);
+        let now = self.cluster.now();
+        self.annotate(plan, NodeId(0), missing, log);
         self.changes
             .warnings
             .push(format!("the change at {now} has no effect: {missing}"));
         None
     }
 
-    fn reconfigure(&mut self, plan: &Plan, index: usize, observer: &mut impl Observer<P>) {
+    fn reconfigure(&mut self, plan: &Plan, index: usize, log: &mut StepLog) {
         let old = plan.scenario.configuration_after(index);
         let new = plan.scenario.configuration_after(index + 1);
-        if old.network != new.network {
-            self.world.set_network(new.network.clone());
-        }
-        for (id, spec) in new.node_ids().zip(node_specs(new, self.planted)) {
-            self.world.set_node_spec(id, spec);
-        }
+        self.cluster.reconfigure(old, new);
         for id in reconfigured_nodes(old, new) {
             let client = new.client_index(id);
             if !client.is_some_and(|it| self.lifecycle.driver.is_busy(it)) {
-                self.restart(plan, id, observer);
+                self.restart(plan, id, log);
             } else if !self.changes.draining.contains(&id) {
                 self.changes.draining.push(id);
             }
@@ -83,26 +71,26 @@ impl<P: Hosted> Core<P> {
 
     /// Restarts the draining clients whose operations have ended.
     #[cold]
-    pub(super) fn restart_drained(&mut self, plan: &Plan, observer: &mut impl Observer<P>) {
+    pub(super) fn restart_drained(&mut self, plan: &Plan, log: &mut StepLog) {
         for id in std::mem::take(&mut self.changes.draining) {
             let client = plan.scenario.client_index(id).expect("only clients drain");
             if self.lifecycle.driver.is_busy(client) {
                 self.changes.draining.push(id);
             } else {
-                self.restart(plan, id, observer);
+                self.restart(plan, id, log);
             }
         }
     }
 
     /// A node that is down needs no restart: it reads its configuration when it boots.
-    fn restart(&mut self, plan: &Plan, id: NodeId, observer: &mut impl Observer<P>) {
-        if self.world.process(id).is_some() {
+    fn restart(&mut self, plan: &Plan, id: NodeId, log: &mut StepLog) {
+        if self.cluster.process(id).is_some() {
             let text = format!(
                 "{} restarts with its new configuration",
                 plan.names[id.index()]
             );
-            let cause = self.annotate(plan, id, &text, observer);
-            self.world.restart_process(id, cause, observer);
+            let cause = self.annotate(plan, id, &text, log);
+            self.cluster.restart_process(id, cause, log);
         }
     }
 
@@ -112,7 +100,7 @@ impl<P: Hosted> Core<P> {
         plan: &Plan,
         selector: &MessageSelector,
         action: MessageAction,
-        observer: &mut impl Observer<P>,
+        log: &mut StepLog,
     ) -> bool {
         let MessageSelector {
             from,
@@ -121,29 +109,22 @@ impl<P: Hosted> Core<P> {
             number,
         } = *selector;
         let found = self
-            .world
-            .in_flight()
-            .iter()
-            .filter(|it| (it.from, it.to, it.message.kind()) == (from, to, kind))
+            .cluster
+            .soonest_in_flight(usize::MAX)
+            .into_iter()
+            .filter(|it| (it.from, it.to, it.kind) == (from, to, kind))
             .nth(number as usize - 1)
-            .filter(|it| it.arrives_at != Instant::NEVER || action == MessageAction::Drop)
-            .map(|it| (it.sent_by, it.arrives_at));
-        if let Some((sent_by, arrives_at)) = found {
+            .filter(|it| it.arrives_at != Instant::NEVER || action == MessageAction::Drop);
+        if let Some(message) = &found {
             let text = describe_interception(&plan.scenario, selector, action);
-            self.annotate(plan, to, &text, observer);
-            self.world.intercept(sent_by, arrives_at, action, observer);
+            self.annotate(plan, to, &text, log);
+            self.cluster.intercept(message, action, log);
         }
         found.is_some()
     }
 
-    fn annotate(
-        &mut self,
-        plan: &Plan,
-        node: NodeId,
-        text: &str,
-        observer: &mut impl Observer<P>,
-    ) -> EventId {
-        let event = self.world.annotate(node, Kind("change"), observer);
+    fn annotate(&mut self, plan: &Plan, node: NodeId, text: &str, log: &mut StepLog) -> EventId {
+        let event = self.cluster.annotate(node, Kind("change"), log);
         if plan.trace == TraceLevel::Full {
             self.notes.push((event, text.into()));
         }
@@ -179,36 +160,10 @@ pub(crate) fn reconfigured_nodes(old: &Scenario, new: &Scenario) -> Vec<NodeId> 
     let timeout_differs = old.cluster.client_timeout != new.cluster.client_timeout;
     let mut new = new.clone();
     new.cluster.client_timeout = old.cluster.client_timeout;
-    let same = old
-        .cluster
-        .protocol
-        .on_nodes(SameConfigs { old, new: &new });
+    let same = (old.cluster.protocol.node_type().same_configs)(old, &new);
     old.node_ids()
         .filter(|id| !same[id.index()] || (timeout_differs && old.client(*id).is_some()))
         .collect()
-}
-
-/// Says for each node whether two scenarios configure it alike.
-struct SameConfigs<'a> {
-    old: &'a Scenario,
-    new: &'a Scenario,
-}
-
-impl OnNodes for SameConfigs<'_> {
-    type Output = Vec<bool>;
-
-    fn call<P: Hosted>(self) -> Vec<bool> {
-        let old = P::configs(self.old, P::Planted::default());
-        let new = P::configs(self.new, P::Planted::default());
-        old.iter()
-            .zip(&new)
-            .map(|(a, b)| P::is_same_config(a, b))
-            .collect()
-    }
-
-    fn call_external(self, _: &External) -> Vec<bool> {
-        vec![false; self.old.node_count()]
-    }
 }
 
 /// `routing = leader, remove fault.2`.

@@ -3,68 +3,21 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use imbl::OrdMap;
-use seedbed_protocols::kv::Content;
 use seedbed_sim::NodeId;
 
 use super::lifecycle::{Ending, Lifecycle};
 use super::plan::Plan;
 use crate::checkers::{FinalState, KeyRange};
+use crate::cluster::values::value;
 use crate::file::model::{Partition, Scenario};
-use crate::history::Value;
-
-/// How far ahead an element is looked for in the previous list. A stale read lacks a few elements.
-const LOOKAHEAD: usize = 8;
-
-/// Decodes the results of reads. Successive reads of a set or list return mostly the same elements, so they share their memory.
-#[derive(Clone, Debug, Default)]
-pub(super) struct ReadValues {
-    /// The last list that was read from each key.
-    lists: OrdMap<Arc<str>, Arc<[Value]>>,
-}
-
-impl ReadValues {
-    /// The same as [`value`], for a read of `key`.
-    pub(super) fn decode(&mut self, key: &Arc<str>, bytes: &Bytes) -> Value {
-        let Content::Elements(elements) = Content::from_bytes(bytes) else {
-            return value(bytes);
-        };
-        let mut previous = self.lists.get(key).map_or(&[][..], |it| it);
-        let shared = |element: &Bytes| {
-            let is_it = |it: &Value| it.as_text().map(str::as_bytes) == Some(element);
-            let Some(at) = previous.iter().take(LOOKAHEAD).position(is_it) else {
-                return text(element);
-            };
-            let found = previous[at].clone();
-            previous = &previous[at + 1..];
-            found
-        };
-        let list: Arc<[Value]> = elements.iter().map(shared).collect();
-        self.lists.insert(Arc::clone(key), Arc::clone(&list));
-        Value::List(list)
-    }
-}
-
-fn text(bytes: &Bytes) -> Value {
-    Value::from(&*String::from_utf8_lossy(bytes))
-}
-
-/// What bytes that a replica holds say. Several values that stand side by side, and the elements of a set, are a list.
-pub(super) fn value(bytes: &Bytes) -> Value {
-    match Content::from_bytes(bytes) {
-        Content::Value(value) => text(&value),
-        Content::Number(number) => Value::Int(number),
-        Content::Siblings(all) | Content::Elements(all) => {
-            Value::List(all.iter().map(text).collect())
-        }
-    }
-}
+use crate::history::{Function, Operation};
 
 /// What the replicas hold; `contents` reads one. It means something only where the run has come to rest.
 pub(super) fn final_state(
     plan: &Plan,
     lifecycle: &Lifecycle,
     mut contents: impl FnMut(NodeId) -> Option<Vec<(Bytes, Bytes)>>,
+    replicas_of: &dyn Fn(&str) -> Option<Vec<NodeId>>,
 ) -> FinalState {
     let scenario = &plan.scenario;
     let mut state = FinalState {
@@ -87,12 +40,25 @@ pub(super) fn final_state(
         };
         state.add(name, keys_of(scenario, id), &rows, value);
     }
-    if let Some(replicas_of) = scenario.cluster.protocol.family().placement(scenario) {
+    if replicas_of("").is_some() {
         let name = |id: &NodeId| &*plan.names[id.index()];
-        let used = lifecycle.history.operations().map(|it| Arc::clone(&it.key));
-        state.place(used, |key| replicas_of(key).iter().map(name).collect());
+        let operations = lifecycle.history.operations();
+        let used = operations.flat_map(|it| accessed_keys(scenario, it));
+        state.place(used, |key| {
+            replicas_of(key).iter().flatten().map(name).collect()
+        });
     }
     state
+}
+
+/// Returns the key of an operation, or all keys of a transaction.
+fn accessed_keys(scenario: &Scenario, operation: &Operation) -> Vec<Arc<str>> {
+    let Function::Execute(text) = &operation.function else {
+        return vec![Arc::clone(&operation.key)];
+    };
+    let family = scenario.cluster.protocol.family();
+    let keys = family.transaction_keys(&text.to_string());
+    keys.into_iter().flatten().map(Arc::from).collect()
 }
 
 /// The keys that a replica is there for, as far as the scenario's partitions say.
@@ -108,32 +74,5 @@ pub(super) fn keys_of(scenario: &Scenario, replica: NodeId) -> KeyRange {
     KeyRange {
         from: from(&partitions[own]),
         to: partitions.get(own + 1).map(from),
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use std::collections::BTreeSet;
-
-    use super::*;
-
-    #[test]
-    fn reads_of_a_growing_set_allocate_each_element_about_once() {
-        let (mut values, key) = (ReadValues::default(), Arc::from("set"));
-        let mut set = BTreeSet::new();
-        let mut reads = Vec::new();
-        for number in 0..200 {
-            set.insert(Bytes::from(number.to_string()));
-            if number % 10 == 9 {
-                set.remove((number / 2).to_string().as_bytes());
-            }
-            let bytes = Content::Elements(set.iter().cloned().collect()).into_bytes();
-            reads.push(values.decode(&key, &bytes));
-            assert_eq!(reads[number], value(&bytes));
-        }
-        let elements = reads.iter().filter_map(Value::as_list).flatten();
-        let texts = elements.filter_map(Value::as_text);
-        let allocations: BTreeSet<*const u8> = texts.map(str::as_ptr).collect();
-        assert_eq!(allocations.len(), 200);
     }
 }

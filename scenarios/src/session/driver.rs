@@ -9,8 +9,10 @@ use std::sync::Arc;
 use seedbed_sim::{Distribution, FaultId, Instant, NodeId, Seed, Span, Stream};
 
 use super::agenda::Agenda;
-use crate::families;
-use crate::file::model::{Arrivals, Load, RequestLevel, Scenario, Spacing, Spelling, When, Writes};
+use crate::families::statements;
+use crate::file::model::{
+    Arrivals, Load, Protocol, RequestLevel, Scenario, Spacing, Spelling, When, Writes,
+};
 use crate::history::{Function, ProcessId, Value};
 use crate::workload::{Chooser, MISSING, Names, Popularity};
 
@@ -261,7 +263,7 @@ impl Driver {
         now: Instant,
     ) -> Option<(usize, Intent)> {
         let load = &scenario.loads[index];
-        let intent = self.draw(index, load, now);
+        let intent = self.draw(scenario, index, now);
         self.plan_arrival(index, load, now);
         let free: Vec<usize> = load
             .clients
@@ -299,7 +301,7 @@ impl Driver {
             Arrivals::Open { .. } => self.loads[index].waiting.pop_front(),
             Arrivals::Closed { .. } if now < self.clients[client].next_due_at => None,
             Arrivals::Closed { .. } if self.may_go_on(index, load, now) => {
-                Some(self.draw(index, load, now))
+                Some(self.draw(scenario, index, now))
             }
             Arrivals::Closed { .. } => None,
         }
@@ -485,12 +487,12 @@ impl Driver {
     }
 
     /// The next operation of a load.
-    fn draw(&mut self, index: usize, load: &Load, now: Instant) -> Intent {
-        let state = &mut self.loads[index];
+    fn draw(&mut self, scenario: &Scenario, index: usize, now: Instant) -> Intent {
+        let (load, state) = (&scenario.loads[index], &mut self.loads[index]);
         let number = state.count;
         state.count += 1;
         if !load.statements.is_empty() {
-            return state.next_statement(load, number, now);
+            return state.next_statement(&scenario.cluster.protocol, load, number, now);
         }
         let chance = state.mix.below(100);
         let (reads, deletes) = (
@@ -528,16 +530,22 @@ impl Driver {
 
 impl LoadState {
     /// A load's statements are executed in turn.
-    fn next_statement(&mut self, load: &Load, number: u64, now: Instant) -> Intent {
+    fn next_statement(
+        &mut self,
+        protocol: &Protocol,
+        load: &Load,
+        number: u64,
+        now: Instant,
+    ) -> Intent {
         let statement = &load.statements[(number % load.statements.len() as u64) as usize];
         let key = self
             .chooser
             .pick(u64::from(load.keys.count), &mut self.keys);
         let value = unique_value(&load.name, number, load.value_bytes);
-        let text = families::filled_in(statement, key, &value);
+        let text = statements::filled_in(statement, key, &value);
         Intent {
             intended_at: now,
-            key: families::table_of(&text).into(),
+            key: statements::first_key(protocol, &text).into(),
             function: Function::Execute(text.into()),
             replica: None,
             level: load.level,

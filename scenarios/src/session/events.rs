@@ -6,34 +6,29 @@ use seedbed_sim::{
 };
 
 use super::core::Core;
-use super::protocol::Hosted;
 use crate::trace::{Ending, TraceEvent, What};
 
 /// All events that are kept, in order.
-pub(super) fn events<P: Hosted>(core: &Core<P>) -> impl Iterator<Item = TraceEvent> + '_ {
-    let trace = core.world.trace();
+pub(super) fn events(core: &Core) -> impl Iterator<Item = TraceEvent> + '_ {
+    let trace = core.cluster.trace();
     trace
         .records(EventId(1))
         .map(|(event, record)| trace_event(core, event, record))
 }
 
 /// One record as an event.
-pub(super) fn trace_event<P: Hosted>(
-    core: &Core<P>,
-    event: EventId,
-    record: &Record,
-) -> TraceEvent {
+pub(super) fn trace_event(core: &Core, event: EventId, record: &Record) -> TraceEvent {
     TraceEvent {
         event,
         at: record.at,
         cause: record.cause,
         node: record.node,
-        about: core.world.trace().kind_of(record).0,
+        about: core.cluster.trace().kind_of(record).0,
         what: what(core, event, record),
     }
 }
 
-fn what<P: Hosted>(core: &Core<P>, event: EventId, record: &Record) -> What {
+fn what(core: &Core, event: EventId, record: &Record) -> What {
     let detail = record.detail;
     let took = || of_event(&core.took, event).unwrap_or(Span::ZERO);
     let request = RequestId(detail);

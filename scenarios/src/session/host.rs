@@ -15,12 +15,14 @@
 //! [answer](Play::answered), and looks [whether it may end](Play::settle_by) from time to time. What a play leaves out: a
 //! host keeps no trace, so nothing measures lag, witnesses name no events, and there is no going back.
 
+use std::panic::{AssertUnwindSafe, RefUnwindSafe, UnwindSafe};
+
 use bytes::Bytes;
 use seedbed_protocols::inspect::{Positions, Rest};
 use seedbed_protocols::kv;
 use seedbed_sim::{
     DiskTimes, EventId, Fault, FaultId, Instant, NetworkSpec, NodeId, NodeSpec, Outcome, RequestId,
-    Seed, TraceLevel,
+    Seed, Span, TraceLevel,
 };
 
 use super::contents::final_state;
@@ -28,16 +30,16 @@ use super::driver::Planned;
 use super::faults::FaultEntry;
 use super::judgement::judge;
 use super::lifecycle::{Ending, HostControl, Lifecycle, Phase};
-use super::operations::{Answer, Ask, Invoked};
 use super::plan::Plan;
-use super::protocol::{disk_times, node_specs};
 use super::reports::{End, facts};
 use crate::bounds::{self, RunSeen};
-use crate::families::{External, OnNodes};
+use crate::cluster::requests::Requests;
+use crate::cluster::{Call, Invoked, disk_times, node_specs};
+use crate::families::OnNodes;
 use crate::file::model::Scenario;
 use crate::report::Report;
 
-pub use super::protocol::Hosted;
+pub use crate::cluster::Hosted;
 
 /// A host, about to run a scenario of any protocol.
 pub trait Host {
@@ -106,18 +108,24 @@ impl<H: Host> OnNodes for Staging<'_, H> {
         Ok(self.host.host(staged))
     }
 
-    fn call_external(self, _: &External) -> Self::Output {
+    fn call_external(self) -> Self::Output {
         Err("only the world can run a protocol that another crate defines".to_owned())
     }
 }
 
 fn staged<P: Hosted>(name: &str, scenario: Scenario, seed: Seed) -> Staged<P> {
+    let nodes = node_specs::<P>(&scenario, P::Planted::default());
+    let config = AssertUnwindSafe(nodes[0].config.clone());
+    let replicas_of = move |key: &str| P::replicas_of(&config, &|_| None, key, Span::MAX);
     Staged {
-        nodes: node_specs(&scenario, P::Planted::default()),
+        nodes,
         replica_count: scenario.replicas.len(),
         network: scenario.network.clone(),
         seed,
-        play: Play::new(Plan::new(name.to_owned(), scenario, seed, TraceLevel::Off)),
+        play: Play::new(
+            Plan::new(name.to_owned(), scenario, seed, TraceLevel::Off),
+            Box::new(replicas_of),
+        ),
     }
 }
 
@@ -141,11 +149,17 @@ pub trait Stage {
 pub struct Play {
     plan: Plan,
     lifecycle: Lifecycle,
+    requests: Requests,
+    replicas_of: Box<FinalPlacement>,
     /// Stands in for the events of a trace: invocations and answers are numbered.
     events: u64,
     /// Whether nobody had anything left to do when the host last looked.
     is_idle: bool,
 }
+
+/// Returns the replicas that must hold a key at the end; see [`Hosted::replicas_of`].
+type FinalPlacement =
+    dyn Fn(&str) -> Option<Vec<NodeId>> + Send + Sync + UnwindSafe + RefUnwindSafe;
 
 /// What a host found out in the end.
 pub struct Found {
@@ -166,13 +180,16 @@ struct OnStage<'a, S> {
     stage: &'a mut S,
     now: Instant,
     events: &'a mut u64,
+    requests: &'a mut Requests,
 }
 
 impl<S: Stage> HostControl for OnStage<'_, S> {
-    fn ask(&mut self, ask: Ask) -> Invoked {
+    fn invoke(&mut self, call: &Call<'_>) -> Invoked {
+        let request = self.stage.ask(call.client, self.requests.encode(call));
+        self.requests.register(request, call);
         *self.events += 1;
         Invoked {
-            request: self.stage.ask(ask.node, ask.request),
+            request,
             at: self.now,
             by: EventId(*self.events),
         }
@@ -197,8 +214,10 @@ impl<S: Stage> HostControl for OnStage<'_, S> {
 }
 
 impl Play {
-    fn new(plan: Plan) -> Self {
+    fn new(plan: Plan, replicas_of: Box<FinalPlacement>) -> Self {
         Self {
+            requests: Requests::default(),
+            replicas_of,
             lifecycle: Lifecycle::new(&plan.scenario, plan.seed),
             events: 0,
             is_idle: false,
@@ -237,10 +256,13 @@ impl Play {
             });
             return;
         }
-        let events = &mut self.events;
-        let mut ground = OnStage { stage, now, events };
-        self.lifecycle
-            .perform(&self.plan, planned, now, &mut ground);
+        let mut host = OnStage {
+            stage,
+            now,
+            events: &mut self.events,
+            requests: &mut self.requests,
+        };
+        self.lifecycle.perform(&self.plan, planned, now, &mut host);
         self.look();
     }
 
@@ -250,12 +272,9 @@ impl Play {
     /// When it is not open.
     pub fn answered(&mut self, request: RequestId, at: Instant, outcome: Outcome<kv::Reply>) {
         self.events += 1;
-        let answer = Answer {
-            request,
-            outcome,
-            at,
-            by: EventId(self.events),
-        };
+        let answer = self
+            .requests
+            .decode(request, outcome, at, EventId(self.events));
         self.lifecycle.answered(&self.plan, answer);
         self.look();
     }
@@ -321,7 +340,8 @@ impl Play {
             plan, lifecycle, ..
         } = &self;
         let mut contents = found.contents;
-        let state = final_state(plan, lifecycle, |id| contents.get_mut(id.index())?.take());
+        let contents = |id: NodeId| contents.get_mut(id.index())?.take();
+        let state = final_state(plan, lifecycle, contents, &self.replicas_of);
         let judged = judge(plan, lifecycle, &state, (found.at, true));
         let run = RunSeen {
             history: &lifecycle.history,

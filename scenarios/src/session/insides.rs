@@ -6,7 +6,6 @@ use seedbed_sim::NodeId;
 
 use super::core::Core;
 use super::plan::Plan;
-use super::protocol::Hosted;
 use crate::store::view::{inside, plain_key};
 use crate::view::{FactView, StorageView, Window, bytes};
 
@@ -14,15 +13,15 @@ use crate::view::{FactView, StorageView, Window, bytes};
 const EVENTS_MAX: usize = 8;
 
 /// The storage that the window asks for. Nodes without any, such as clients, are left out.
-pub(super) fn views<P: Hosted>(plan: &Plan, core: &Core<P>, window: Window) -> Vec<StorageView> {
+pub(super) fn views(plan: &Plan, core: &Core, window: Window) -> Vec<StorageView> {
     let asked = window.storage.into_iter().flatten();
     asked.filter_map(|id| view(plan, core, id)).collect()
 }
 
-fn view<P: Hosted>(plan: &Plan, core: &Core<P>, node: NodeId) -> Option<StorageView> {
+fn view(plan: &Plan, core: &Core, node: NodeId) -> Option<StorageView> {
     let replica = plan.scenario.replica(node)?;
     let entry = replica.storage.engine.entry();
-    let status = core.world.process(node).and_then(Inspect::storage);
+    let status = core.cluster.process(node).and_then(Inspect::storage);
     Some(StorageView {
         node,
         name: plan.names[node.index()].clone(),

@@ -8,7 +8,6 @@ use super::core::{Core, anomaly_view};
 use super::faults::FaultEntry;
 use super::lifecycle::{Ending, Lifecycle};
 use super::plan::Plan;
-use super::protocol::Hosted;
 use crate::checkers::{
     self, Disturbance, FinalState, JudgeKind, Judgement, Level, Question, Setting, Terms, Verdict,
     judge_final,
@@ -18,7 +17,7 @@ use crate::measures::{self, Divergence, Loss, Typing};
 use crate::view::{AnomalyView, ExpectationView};
 
 /// What the checks say so far: those of the history at any time, those of the final contents when the run is over.
-pub(super) fn verdicts<P: Hosted>(core: &Core<P>) -> Vec<Verdict> {
+pub(super) fn verdicts(core: &Core) -> Vec<Verdict> {
     match &core.final_verdicts {
         Some(verdicts) => verdicts.to_vec(),
         None => core.lifecycle.ladder.verdicts(&core.lifecycle.history),
@@ -27,14 +26,14 @@ pub(super) fn verdicts<P: Hosted>(core: &Core<P>) -> Vec<Verdict> {
 
 /// The same, told by the few operations that prove each, and with what would have been legal. Runs that are looked at as
 /// they go on are told of once, when they are over; for others it is done where it is asked for.
-pub(super) fn told<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Verdict> {
+pub(super) fn told(plan: &Plan, core: &Core) -> Vec<Verdict> {
     let mut verdicts = verdicts(core);
     if plan.trace != TraceLevel::Full {
         let question = Question {
             history: &core.lifecycle.history,
             setting: &Setting::default(),
             finals: None,
-            at: core.world.now(),
+            at: core.cluster.now(),
         };
         checkers::explain(&mut verdicts, &question);
     }
@@ -47,7 +46,7 @@ pub(super) fn told<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Verdict> {
 }
 
 /// The guarantees that fell: as the run went on, and then by the final checks.
-pub(super) fn findings<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Arc<AnomalyView>> {
+pub(super) fn findings(plan: &Plan, core: &Core) -> Vec<Arc<AnomalyView>> {
     let mut findings: Vec<Arc<AnomalyView>> = standing_anomalies(core).cloned().collect();
     match &core.final_findings {
         Some(kept) => findings.extend_from_slice(kept),
@@ -58,7 +57,7 @@ pub(super) fn findings<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Arc<Anomal
 }
 
 /// The anomalies that only the final checks of a finished run found.
-pub(super) fn final_findings<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Arc<AnomalyView>> {
+pub(super) fn final_findings(plan: &Plan, core: &Core) -> Vec<Arc<AnomalyView>> {
     let online: Vec<Arc<AnomalyView>> = standing_anomalies(core).cloned().collect();
     only_at_the_end(&told(plan, core), &online)
         .filter_map(|verdict| {
@@ -84,15 +83,13 @@ fn only_at_the_end<'a>(
 }
 
 /// Whether the final checks of a run that is over have found an anomaly that nobody had seen before.
-pub(super) fn falls_at_the_end<P: Hosted>(core: &Core<P>) -> bool {
+pub(super) fn falls_at_the_end(core: &Core) -> bool {
     let online: Vec<Arc<AnomalyView>> = standing_anomalies(core).cloned().collect();
     only_at_the_end(&verdicts(core), &online).any(|verdict| verdict.witness().is_some())
 }
 
 /// What checkers found as the run went on, and have not withdrawn.
-pub(super) fn standing_anomalies<P: Hosted>(
-    core: &Core<P>,
-) -> impl Iterator<Item = &Arc<AnomalyView>> {
+pub(super) fn standing_anomalies(core: &Core) -> impl Iterator<Item = &Arc<AnomalyView>> {
     let all = core.anomalies.iter().enumerate();
     all.filter(|(index, _)| !core.withdrawn.contains(index))
         .map(|(_, anomaly)| anomaly)
@@ -247,7 +244,7 @@ pub(super) fn is_met(expectation: &Expectation, verdicts: &[Verdict]) -> Option<
     Some(holds == (expectation.verdict == ExpectedVerdict::Holds))
 }
 
-pub(super) fn expectation_views<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<ExpectationView> {
+pub(super) fn expectation_views(plan: &Plan, core: &Core) -> Vec<ExpectationView> {
     let Lifecycle {
         ladder, history, ..
     } = &core.lifecycle;

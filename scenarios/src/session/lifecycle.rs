@@ -15,10 +15,11 @@ use seedbed_sim::{Fault, FaultId, Instant, NodeId, Seed};
 
 use super::driver::{Driver, Planned};
 use super::faults::FaultEntry;
-use super::operations::{Answer, Ask, Invoked, Operations, due};
+use super::operations::{Operations, due};
 use super::plan::Plan;
 use super::rest::{are_at_rest, busy};
 use crate::checkers::Ladder;
+use crate::cluster::{Answer, Call, Invoked};
 use crate::file::model::Scenario;
 use crate::history::History;
 
@@ -64,7 +65,7 @@ impl fmt::Display for Ending {
 /// What the life of a run asks of its host.
 pub(super) trait HostControl {
     /// Hands a request to a client.
-    fn ask(&mut self, ask: Ask) -> Invoked;
+    fn invoke(&mut self, call: &Call<'_>) -> Invoked;
     /// Begins a fault, and says which one it has become; the error says why it can't.
     fn inject(&mut self, entry: &FaultEntry) -> Result<(FaultId, Fault), String>;
     /// Ends a fault; the error says why it can't.
@@ -122,7 +123,7 @@ impl Lifecycle {
         plan: &Plan,
         planned: Planned,
         now: Instant,
-        ground: &mut impl HostControl,
+        host: &mut impl HostControl,
     ) -> bool {
         match planned {
             Planned::Step(_) | Planned::Arrival(_) | Planned::Turn(_) => {
@@ -130,11 +131,12 @@ impl Lifecycle {
                     return false;
                 };
                 let books = (&mut self.driver, &mut self.history);
-                self.open.begin(plan, books, begins, |ask| ground.ask(ask));
+                self.open
+                    .begin(plan, books, begins, |call| host.invoke(call));
             }
             Planned::FaultBegins(index) => {
                 let entry = &mut self.faults[index];
-                match ground.inject(entry) {
+                match host.inject(entry) {
                     Ok((id, fault)) => {
                         (entry.id, entry.active, entry.fault) = (Some(id), true, fault);
                         entry.from = now;
@@ -151,14 +153,14 @@ impl Lifecycle {
                 let Some(id) = self.faults[index].id.filter(|_| self.faults[index].active) else {
                     return false;
                 };
-                self.lift(id, now, ground).expect("it is active");
+                self.lift(id, now, host).expect("it is active");
             }
             // A person may have lifted it, or started the node, in the middle of the healing.
-            Planned::Heal(id) => return self.lift(id, now, ground).is_ok(),
-            Planned::Revive(node) if !ground.has_halted(node) => return false,
-            Planned::Revive(node) => ground.restart(node),
+            Planned::Heal(id) => return self.lift(id, now, host).is_ok(),
+            Planned::Revive(node) if !host.has_halted(node) => return false,
+            Planned::Revive(node) => host.restart(node),
             Planned::EndOfRun => {
-                self.heal(plan, now, ground);
+                self.heal(plan, now, host);
                 return false;
             }
             Planned::Change(_) => unreachable!("its host performs changes"),
@@ -168,7 +170,7 @@ impl Lifecycle {
     }
 
     /// The scenario's own run is over: plans the end of every fault, and that of settling.
-    fn heal(&mut self, plan: &Plan, now: Instant, ground: &impl HostControl) {
+    fn heal(&mut self, plan: &Plan, now: Instant, host: &impl HostControl) {
         self.phase = Phase::Settling;
         self.driver.stop();
         for entry in self.faults.iter().filter(|entry| entry.active) {
@@ -176,7 +178,7 @@ impl Lifecycle {
             self.driver.plan(now, Planned::Heal(id));
         }
         let nodes = plan.scenario.node_ids();
-        for id in nodes.filter(|id| ground.has_halted(*id)) {
+        for id in nodes.filter(|id| host.has_halted(*id)) {
             self.driver.plan(now, Planned::Revive(id));
         }
         self.driver
@@ -187,9 +189,9 @@ impl Lifecycle {
         &mut self,
         id: FaultId,
         now: Instant,
-        ground: &mut impl HostControl,
+        host: &mut impl HostControl,
     ) -> Result<(), String> {
-        ground.lift(id)?;
+        host.lift(id)?;
         for entry in self.faults.iter_mut().filter(|entry| entry.id == Some(id)) {
             (entry.to, entry.active) = (Some(now), false);
         }

@@ -1,14 +1,23 @@
-//! A session: one run behind one object-safe trait, whatever its protocol.
+//! Sessions: runs of a scenario that can be stepped, rewound, forked and inspected.
+//!
+//! ```text
+//!   Session (run.rs) ── checkpoints of ──► Core ──► dyn Cluster
+//!                                            ├────► lifecycle: workload, faults, history, checkers
+//!                                            └────► observers: leadership, labels, milestones, …
+//! ```
+//!
+//! Nothing here is generic over a protocol, except [`host`], which runs a scenario on a host other
+//! than the world. Views, reports and evidence are functions of a `Core`. Everything about leaders,
+//! epochs and failovers is in `leadership`, which hands measures and a section to the rest.
 
 mod agenda;
 mod apart;
 mod causality;
 pub(crate) mod changes;
 mod checkpoints;
-mod cluster;
-mod commit_waits;
 pub(crate) mod comparison;
 mod contents;
+mod control;
 mod core;
 pub mod determinism;
 mod diagram;
@@ -23,24 +32,19 @@ mod incidents;
 mod insides;
 mod judgement;
 pub(crate) mod labels;
-mod lag;
-mod lag_points;
-mod lags;
+mod leadership;
 mod lifecycle;
-mod logs;
 mod milestones;
 mod narration;
 mod operations;
 mod plan;
 mod probe;
-mod protocol;
-mod reigns;
 mod reports;
 mod rest;
 mod run;
-pub(crate) mod sections;
+mod sections;
 mod storage;
-mod vacancies;
+mod topology;
 mod view_cache;
 mod views;
 mod warnings;
@@ -52,11 +56,10 @@ use seedbed_sim::lockstep::Heard;
 use seedbed_sim::{EventId, Fault, FaultId, Instant, MessageSent, NodeId, Seed, TraceLevel};
 
 pub(crate) use self::driver::first_key;
-use self::host::Hosted;
 pub(crate) use self::incidents::{checker_name, outages_for};
 pub use self::labels::NodeLabels;
 use crate::bounds::{MeasureEntry, Subject};
-use crate::families::{External, OnNodes, Planted};
+use crate::families::Planted;
 use crate::file::model::Scenario;
 use crate::history::{History, Operation};
 use crate::nemesis::Kind;
@@ -305,28 +308,7 @@ pub(crate) fn open_with_bug(
         Keep::Digest | Keep::Messages => TraceLevel::Digest,
         Keep::Everything => TraceLevel::Full,
     };
-    let protocol = scenario.cluster.protocol.clone();
     let mut plan = plan::Plan::new(name.to_owned(), scenario, seed, trace);
     plan.logs_messages = keep == Keep::Messages;
-    protocol.on_nodes(Opening { plan, planted })
-}
-
-/// A session that is about to be opened.
-pub(crate) struct Opening<'a> {
-    plan: plan::Plan,
-    planted: &'a dyn Any,
-}
-
-impl OnNodes for Opening<'_> {
-    type Output = Box<dyn Session>;
-
-    fn call<P: Hosted>(self) -> Box<dyn Session> {
-        // A bug of another protocol has no effect.
-        let planted = self.planted.downcast_ref().copied().unwrap_or_default();
-        Box::new(run::Run::<P>::new(self.plan, planted))
-    }
-
-    fn call_external(self, external: &External) -> Box<dyn Session> {
-        external.open(self)
-    }
+    Box::new(run::Run::new(plan, planted))
 }

@@ -4,44 +4,14 @@
 
 use std::sync::Arc;
 
-use bytes::Bytes;
-use imbl::OrdMap;
-use seedbed_protocols::kv::{self, CausalContext};
-use seedbed_sim::{EventId, Instant, NodeId, Outcome, PathKey, RequestId, Span};
+use seedbed_sim::{Instant, Outcome, PathKey, RequestId, Span};
 
-use super::contents::ReadValues;
 use super::driver::{Driver, Intent, Planned};
 use super::plan::Plan;
+use crate::cluster::{Answer, Call, Invoked, Response};
 use crate::history::{
-    Completed, Completion, Function, History, Invocation, OperationId, SessionId, Value,
+    Completed, Completion, Function, History, Invocation, OperationId, SessionId,
 };
-
-/// What a host is asked to hand to a client.
-pub(super) struct Ask {
-    /// The client's node.
-    pub(super) node: NodeId,
-    pub(super) request: kv::Request,
-    /// What names the request among all of the run's.
-    pub(super) path: PathKey,
-}
-
-/// An operation whose request was handed over.
-#[derive(Clone, Copy)]
-pub(super) struct Invoked {
-    pub(super) request: RequestId,
-    pub(super) at: Instant,
-    /// The event of the invocation.
-    pub(super) by: EventId,
-}
-
-/// An answer.
-pub(super) struct Answer {
-    pub(super) request: RequestId,
-    pub(super) outcome: Outcome<kv::Reply>,
-    pub(super) at: Instant,
-    /// The event of the answer.
-    pub(super) by: EventId,
-}
 
 /// An operation that is open, and who waits for it.
 #[derive(Clone, Copy, Debug)]
@@ -55,9 +25,6 @@ struct Open {
 #[derive(Clone, Debug, Default)]
 pub(super) struct Operations {
     open: Vec<Open>,
-    /// The latest causal context of each client and key.
-    contexts: OrdMap<(usize, Arc<str>), CausalContext>,
-    read_values: ReadValues,
 }
 
 /// Which operation begins now that `planned` is due, and by which client; `None` where none does, or where what is due
@@ -93,13 +60,13 @@ impl Operations {
         self.open.clear();
     }
 
-    /// A client begins an operation; `ask` hands its request to the host.
+    /// A client begins an operation; `invoke` hands its request to the host.
     pub(super) fn begin(
         &mut self,
         plan: &Plan,
         (driver, history): (&mut Driver, &mut History),
         (client, intent): (usize, Intent),
-        ask: impl FnOnce(Ask) -> Invoked,
+        invoke: impl FnOnce(&Call<'_>) -> Invoked,
     ) {
         let Intent {
             intended_at,
@@ -117,14 +84,13 @@ impl Operations {
         let takes = step.map_or(Span::ZERO, |step| plan.scenario.steps[step].takes);
         let state = driver.client(client);
         let process = state.process;
-        let begun = ask(Ask {
-            node: plan.scenario.client_id(client),
-            request: kv::Request {
-                operation: operation(&key, &function, takes),
-                at: replica,
-                context: self.context(client, &key),
-                level,
-            },
+        let begun = invoke(&Call {
+            client: plan.scenario.client_id(client),
+            key: &key,
+            function: &function,
+            replica,
+            level,
+            takes,
             path: PathKey::of_name(&plan.paths[client], state.requests),
         });
         driver.begun(client, step, begun.at);
@@ -144,14 +110,6 @@ impl Operations {
             operation,
             client,
         });
-    }
-
-    fn context(&self, client: usize, key: &Arc<str>) -> CausalContext {
-        if self.contexts.is_empty() {
-            return CausalContext::default();
-        }
-        let context = self.contexts.get(&(client, Arc::clone(key)));
-        context.cloned().unwrap_or_default()
     }
 
     /// A request is answered. `goes_on`: whether operations still begin.
@@ -186,33 +144,24 @@ impl Operations {
             position: 0,
         };
         match outcome {
-            Outcome::Ok(reply) => {
+            Outcome::Ok(Response {
+                value,
+                replica,
+                position,
+            }) => {
                 let asked = history.operation(operation);
-                if reply.context != CausalContext::default() {
-                    let key = (client, Arc::clone(&asked.key));
-                    self.contexts.insert(key, reply.context);
+                if matches!(asked.function, Function::Create(_)) {
+                    driver.created(client, position);
                 }
-                let gives = match &asked.function {
-                    Function::Read | Function::Execute(_) => reply
-                        .value
-                        .as_ref()
-                        .map(|bytes| self.read_values.decode(&asked.key, bytes)),
-                    // The number is the place of the write.
-                    Function::Create(_) => {
-                        driver.created(client, reply.position);
-                        i64::try_from(reply.position).ok().map(Value::Int)
-                    }
-                    _ => None,
-                };
                 let seen = match &asked.function {
                     Function::Write(text) => Some(text),
-                    Function::Read => gives.as_ref(),
+                    Function::Read => value.as_ref(),
                     _ => None,
                 };
                 driver.has_seen(&plan.scenario, client, (&asked.key, seen));
-                completed.completion = Completion::Ok(gives);
-                completed.replica = Some(Arc::clone(&plan.shared_names[reply.by.index()]));
-                completed.position = reply.position;
+                completed.completion = Completion::Ok(value);
+                completed.replica = Some(Arc::clone(&plan.shared_names[replica.index()]));
+                completed.position = position;
             }
             Outcome::Fail(reason) => completed.completion = Completion::Fail(reason.name().into()),
             Outcome::Info(reason) => completed.completion = Completion::Info(reason.name().into()),
@@ -222,46 +171,5 @@ impl Operations {
             let script = (&plan.scenario, plan.successors.as_slice());
             driver.ended(script, client, outcome_known, at);
         }
-    }
-}
-
-fn operation(key: &Arc<str>, function: &Function, takes: Span) -> kv::Operation {
-    let bytes = |value: &Value| Bytes::from(value.to_string());
-    let key = Bytes::copy_from_slice(key.as_bytes());
-    match function {
-        Function::Read if takes > Span::ZERO => kv::Operation::LongGet { key, takes },
-        Function::Read => kv::Operation::Get { key },
-        Function::Write(value) => kv::Operation::Put {
-            key,
-            value: bytes(value),
-        },
-        Function::Create(value) => kv::Operation::Create {
-            key,
-            value: bytes(value),
-        },
-        Function::Delete => kv::Operation::Delete { key },
-        Function::Execute(text) => kv::Operation::Execute {
-            table: key,
-            statements: bytes(text),
-        },
-        Function::Add(by) => kv::Operation::Increment { key, by: *by },
-        Function::Insert(element) => kv::Operation::Add {
-            key,
-            element: bytes(element),
-        },
-        Function::Remove(element) => kv::Operation::Remove {
-            key,
-            element: bytes(element),
-        },
-        Function::Append(element) => kv::Operation::Append {
-            key,
-            element: bytes(element),
-        },
-        Function::CompareAndSet { expected, new } => kv::Operation::CompareAndSet {
-            key,
-            expected: expected.as_ref().map(bytes),
-            new: bytes(new),
-        },
-        other => unreachable!("no workload asks for {}", other.name()),
     }
 }

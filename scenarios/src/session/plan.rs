@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use seedbed_sim::{NodeId, Seed, TraceLevel};
 
+use crate::cluster::StepLog;
 use crate::file::model::{Scenario, When};
 use crate::nemesis;
 
@@ -64,6 +65,11 @@ impl Plan {
             trace,
             logs_messages: false,
         }
+    }
+
+    /// Creates an empty log with the detail that this run keeps.
+    pub(super) fn step_log(&self) -> StepLog {
+        StepLog::new(self.trace == TraceLevel::Full)
     }
 
     pub(super) fn replica_count(&self) -> usize {

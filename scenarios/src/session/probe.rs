@@ -2,42 +2,27 @@
 
 use std::collections::BTreeMap;
 
-use bytes::Bytes;
-use seedbed_protocols::kv;
-use seedbed_sim::{EventId, Instant, Observer, Outcome, PathKey, RequestId, Span, World};
+use seedbed_sim::{Outcome, PathKey, Span};
 
 use super::plan::Plan;
-use super::protocol::Hosted;
 use crate::checkers::{PROBES_MAX, Probe};
+use crate::cluster::{Cluster, ProbeAccess, ProbeCall, StepLog};
 
-/// Hears the answers.
-#[derive(Default)]
-struct Answers(Vec<(RequestId, Outcome<kv::Reply>)>);
-
-impl<P: Hosted> Observer<P> for Answers {
-    fn on_reply(&mut self, _: EventId, _: Instant, id: RequestId, outcome: Outcome<kv::Reply>) {
-        self.0.push((id, outcome));
-    }
-}
-
-/// Lets each client write a key of its own, all at once, and then read it, until it is acknowledged or the scenario's time
-/// to settle is over: on a link that loses messages one request may well get no answer. `world` is a fork of a run that is
-/// over.
-pub(super) fn probe<P: Hosted>(plan: &Plan, mut world: World<P>) -> Vec<Probe> {
-    let mut probes = ask_all(plan, &mut world, "a write", P::liveness_write);
-    let reads = ask_all(plan, &mut world, "a read", |key| kv::Operation::Get {
-        key: P::liveness_write(key).key().clone(),
-    });
-    probes.extend(reads);
+/// Makes each client write its own key and then read it, on a fork of a finished run. A request is
+/// repeated until it succeeds or the scenario's settling time ends, because links may lose messages.
+pub(super) fn probe(plan: &Plan, cluster: &dyn Cluster) -> Vec<Probe> {
+    let mut fork = cluster.fork();
+    fork.stop_recorder();
+    let mut probes = probe_all(plan, &mut *fork, ProbeAccess::Write);
+    probes.extend(probe_all(plan, &mut *fork, ProbeAccess::Read));
     probes
 }
 
-fn ask_all<P: Hosted>(
-    plan: &Plan,
-    world: &mut World<P>,
-    asked: &str,
-    operation: impl Fn(Bytes) -> kv::Operation,
-) -> Vec<Probe> {
+fn probe_all(plan: &Plan, cluster: &mut dyn Cluster, access: ProbeAccess) -> Vec<Probe> {
+    let asked = match access {
+        ProbeAccess::Write => "a write",
+        ProbeAccess::Read => "a read",
+    };
     let clients = plan.scenario.clients.iter().take(PROBES_MAX);
     let mut probes: Vec<Probe> = clients
         .map(|client| Probe {
@@ -46,33 +31,36 @@ fn ask_all<P: Hosted>(
             failure: Some(format!("no answer in {}", plan.scenario.settle)),
         })
         .collect();
-    let until = world.now() + plan.scenario.settle;
+    let until = cluster.now() + plan.scenario.settle;
     let pause = plan
         .scenario
         .cluster
         .client_timeout
         .max(Span::from_millis(1));
     for round in 0.. {
-        let mut answers = Answers::default();
+        let mut log = StepLog::default();
         let mut waiting = BTreeMap::new();
         for (index, probe) in probes
             .iter()
             .enumerate()
             .filter(|(_, it)| it.failure.is_some())
         {
-            let key = format!("liveness/{}", probe.client);
-            let request = kv::Request::new(operation(key.into()), None);
-            let path = PathKey::of_name(&format!("liveness/{asked}/{}", probe.client), round);
-            let client = plan.scenario.client_id(index);
-            let (id, _) = world.invoke(client, request, path, &mut answers);
-            waiting.insert(id, index);
+            let call = ProbeCall {
+                client: plan.scenario.client_id(index),
+                key: format!("liveness/{}", probe.client).into(),
+                access,
+                path: PathKey::of_name(&format!("liveness/{asked}/{}", probe.client), round),
+            };
+            waiting.insert(cluster.probe(call, &mut log), index);
         }
-        while answers.0.len() < waiting.len() && world.step(until, &mut answers) {}
-        for (id, outcome) in answers.0 {
-            let Some(index) = waiting.get(&id) else {
+        while log.answers.len() < waiting.len() && cluster.step(until, &mut log) {
+            log.touched.clear();
+        }
+        for answer in log.answers {
+            let Some(index) = waiting.get(&answer.request) else {
                 continue;
             };
-            probes[*index].failure = match outcome {
+            probes[*index].failure = match answer.outcome {
                 Outcome::Ok(_) => None,
                 Outcome::Fail(reason) | Outcome::Info(reason) => Some(format!(
                     "`{}` again and again for {}",
@@ -82,11 +70,11 @@ fn ask_all<P: Hosted>(
             };
         }
         let is_done = probes.iter().all(|probe| probe.failure.is_none());
-        let next = world.now() + pause;
+        let next = cluster.now() + pause;
         if is_done || next > until {
             break;
         }
-        world.run_until(next, &mut ());
+        cluster.run_until(next, &mut StepLog::default());
     }
     probes
 }

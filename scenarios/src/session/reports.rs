@@ -1,13 +1,12 @@
 //! From a run that is over to its report.
 
-use seedbed_sim::{Instant, NodeId};
+use seedbed_sim::Instant;
 
 use super::core::Core;
 use super::judgement::{FinalJudgement, answers, is_met, told, verdicts};
+use super::leadership;
 use super::lifecycle::Lifecycle;
-use super::logs;
 use super::plan::Plan;
-use super::protocol::Hosted;
 use super::sections::charts;
 use super::storage::replicas_seen;
 use super::view_cache::ViewCache;
@@ -90,7 +89,7 @@ pub(super) fn facts(
 }
 
 /// The report of a run in the world.
-pub(super) fn report<P: Hosted>(plan: &Plan, core: &Core<P>, telling: Telling) -> Report {
+pub(super) fn report(plan: &Plan, core: &Core, telling: Telling) -> Report {
     let judged = FinalJudgement {
         verdicts: match telling {
             Telling::Explained => told(plan, core),
@@ -110,35 +109,23 @@ pub(super) fn report<P: Hosted>(plan: &Plan, core: &Core<P>, telling: Telling) -
             ms_max: worst.time.as_millis_f64(),
         })
     });
-    let configuration = plan.scenario.configuration_at(core.world.now());
-    let mode_of = |leader: &str| {
-        let index = plan.names.iter().position(|name| name == leader);
-        let leader = NodeId(index.expect("a replica") as u32);
-        P::acknowledges_under(configuration, leader, &plan.names)
-    };
-    let trace = core.world.trace();
+    let trace = core.cluster.trace();
     let end = End {
         digest: trace.digest().expect("sessions digest their traces"),
         events: trace.count(),
-        at: core.world.now(),
+        at: core.cluster.now(),
     };
     let facts = RunFacts {
         lag: lag.collect(),
         storage,
-        commits: CommitFacts {
-            mode: match core.reigns.iter().find_map(|it| it.all().last()) {
-                Some(last) => mode_of(&last.leader),
-                None => P::acknowledges(configuration, &plan.names),
-            },
-            waits: core.commit_waits.over.iter().copied().collect(),
-        },
-        failovers: logs::failovers(plan, core),
         ..facts(plan, &core.lifecycle, judged, &core.bounds, &end)
     };
-    let report = Report::new(facts).with_modes(mode_of);
-    let mut report = report.with_vacancies(core.vacancies.all());
+    let mut report = leadership::report(plan, core, facts);
     report.warnings.extend_from_slice(&core.changes.warnings);
-    report.apart = core.apart.measured(core.world.now()).map(ApartReport::new);
+    report.apart = core
+        .apart
+        .measured(core.cluster.now())
+        .map(ApartReport::new);
     match telling {
         Telling::Explained => report.with_sections(&charts(plan, core, &mut ViewCache::default())),
         Telling::AsFound => report,

@@ -1,5 +1,6 @@
 //! A session of one protocol: a core, the checkpoints to go back to, and what a person did on the way.
 
+use std::any::Any;
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -16,13 +17,13 @@ use super::labels::NodeLabels;
 use super::lifecycle::Ending;
 use super::narration::narrated_report;
 use super::plan::Plan;
-use super::protocol::Hosted;
 use super::reports::{Telling, report};
-use super::sections::{self, recorder::Recording};
+use super::sections;
 use super::storage::look;
 use super::view_cache::ViewCache;
 use super::{Asked, Injection, Session, event_text, events, judgement, views};
 use crate::bounds::{self, RunSeen};
+use crate::cluster::StepLog;
 use crate::history::{History, Operation, OperationId};
 use crate::nemesis::{self, Kind};
 use crate::report::{NarratedReport, Report};
@@ -49,17 +50,19 @@ struct Journal {
 }
 
 /// One run of one protocol.
-pub(super) struct Run<P: Hosted> {
+pub(super) struct Run {
     plan: Arc<Plan>,
     /// Shared with forks until one of them moves.
-    core: Arc<Core<P>>,
-    checkpoints: Checkpoints<Core<P>>,
+    core: Arc<Core>,
+    checkpoints: Checkpoints<Core>,
     journal: Vec<Journal>,
     /// Forks inherit it, because the lab moves by forking.
     view_cache: RefCell<Arc<ViewCache>>,
+    /// Empty between steps, and kept so that its buffers are reused.
+    log: StepLog,
 }
 
-impl<P: Hosted> Clone for Run<P> {
+impl Clone for Run {
     fn clone(&self) -> Self {
         Self {
             plan: Arc::clone(&self.plan),
@@ -67,12 +70,13 @@ impl<P: Hosted> Clone for Run<P> {
             checkpoints: self.checkpoints.clone(),
             journal: self.journal.clone(),
             view_cache: self.view_cache.clone(),
+            log: self.plan.step_log(),
         }
     }
 }
 
-impl<P: Hosted> Run<P> {
-    pub(super) fn new(plan: Plan, planted: P::Planted) -> Self {
+impl Run {
+    pub(super) fn new(plan: Plan, planted: &dyn Any) -> Self {
         let core = Core::new(&plan, planted);
         // A run of which only the report is wanted seldom goes back: its beginning is enough.
         let checkpoints = match plan.trace {
@@ -80,6 +84,7 @@ impl<P: Hosted> Run<P> {
             _ => Checkpoints::only(core.clone()),
         };
         Self {
+            log: plan.step_log(),
             plan: Arc::new(plan),
             checkpoints,
             core: Arc::new(core),
@@ -91,21 +96,17 @@ impl<P: Hosted> Run<P> {
     /// Takes the next step, if it comes at or before `until`. A program that panics ends the run; its words become the
     /// reason.
     fn advance(&mut self, until: Instant) -> bool {
-        self.advance_hearing(until, &mut None)
-    }
-
-    fn advance_hearing(&mut self, until: Instant, heard: &mut Option<Vec<Heard>>) -> bool {
         let next = self.core.step + 1;
-        let plan = Arc::clone(&self.plan);
+        let plan = &*self.plan;
         if let Some(entry) = self.journal.iter().find(|entry| entry.step == next) {
             if entry.at > until {
                 return false;
             }
             if entry.waited {
-                Arc::make_mut(&mut self.core).wait_until(&plan, entry.at);
+                Arc::make_mut(&mut self.core).wait_until(plan, entry.at);
             }
             Arc::make_mut(&mut self.core)
-                .inject(&plan, &entry.injection)
+                .inject(plan, &entry.injection)
                 .expect("it worked the first time");
             return true;
         }
@@ -113,10 +114,11 @@ impl<P: Hosted> Run<P> {
             return false;
         }
         let core = Arc::make_mut(&mut self.core);
-        let stepped = catch_unwind(AssertUnwindSafe(|| core.step_hearing(&plan, until, heard)));
+        let stepped = catch_unwind(AssertUnwindSafe(|| core.step(plan, until, &mut self.log)));
         let stepped = stepped.unwrap_or_else(|panic| {
             core.step = next;
-            core.end(&plan, Ending::Panicked(panic_message(panic.as_ref())));
+            self.log = plan.step_log();
+            core.end(plan, Ending::Panicked(panic_message(panic.as_ref())));
             true
         });
         if stepped {
@@ -128,9 +130,11 @@ impl<P: Hosted> Run<P> {
 
     /// A fork that records sections; `None` if this run does, or its protocol has no recorder.
     fn with_recorder(&self) -> Option<Self> {
-        let recorder = P::recorder().filter(|_| self.core.recording.is_none())?;
+        if !self.core.cluster.can_start_recorder() {
+            return None;
+        }
         let mut core = Core::clone(self.checkpoints.last(|_, _| false).1);
-        core.recording = Some(Recording::new(recorder));
+        core.start_recorder();
         let mut fork = Self {
             checkpoints: Checkpoints::only(core.clone()),
             core: Arc::new(core),
@@ -153,7 +157,7 @@ impl<P: Hosted> Run<P> {
     }
 
     /// Goes to the last checkpoint for which `is_before` holds, if the way back leads over it or it is much nearer to the goal.
-    fn jump(&mut self, goes_back: bool, is_before: impl Fn(&Core<P>) -> bool) {
+    fn jump(&mut self, goes_back: bool, is_before: impl Fn(&Core) -> bool) {
         let (_, checkpoint) = self.checkpoints.last(|_, core| is_before(core));
         if goes_back || checkpoint.step > self.core.step + JUMP_STEPS_MIN {
             self.core = Arc::new(Core::clone(checkpoint));
@@ -161,19 +165,19 @@ impl<P: Hosted> Run<P> {
     }
 }
 
-fn panic_message(panic: &(dyn std::any::Any + Send)) -> String {
+fn panic_message(panic: &(dyn Any + Send)) -> String {
     let text = panic.downcast_ref::<&str>().map(|text| (*text).to_owned());
     text.or_else(|| panic.downcast_ref::<String>().cloned())
         .unwrap_or_else(|| "no words".to_owned())
 }
 
-impl<P: Hosted> Session for Run<P> {
+impl Session for Run {
     fn position(&self) -> u64 {
         self.core.step
     }
 
     fn now(&self) -> Instant {
-        self.core.world.now()
+        self.core.cluster.now()
     }
 
     fn is_over(&self) -> bool {
@@ -185,10 +189,10 @@ impl<P: Hosted> Session for Run<P> {
     }
 
     fn step_hearing(&mut self, heard: &mut Vec<Heard>) -> bool {
-        let mut list = Some(std::mem::take(heard));
-        let stepped = self.advance_hearing(Instant::NEVER, &mut list);
+        self.log.events = Some(std::mem::take(heard));
+        let stepped = self.advance(Instant::NEVER);
         // A program that panicked took the list with it; the run is over then.
-        *heard = list.unwrap_or_default();
+        *heard = self.log.events.take().unwrap_or_default();
         stepped
     }
 
@@ -207,8 +211,7 @@ impl<P: Hosted> Session for Run<P> {
 
     fn run_until(&mut self, until: Instant) {
         while self.advance(until) {}
-        let plan = Arc::clone(&self.plan);
-        Arc::make_mut(&mut self.core).wait_until(&plan, until);
+        Arc::make_mut(&mut self.core).wait_until(&self.plan, until);
     }
 
     fn run_to_end(&mut self) {
@@ -240,18 +243,18 @@ impl<P: Hosted> Session for Run<P> {
 
     fn seek_time(&mut self, at: Instant) {
         // A checkpoint of this very instant may stand in the middle of it: all steps of the instant are wanted.
-        self.jump(at < self.now(), |core| core.world.now() <= at);
+        self.jump(at < self.now(), |core| core.cluster.now() <= at);
         self.run_until(at);
     }
 
     fn seek_event(&mut self, event: EventId) {
-        let is_before = |core: &Core<P>| core.world.trace().count() < event.0;
+        let is_before = |core: &Core| core.cluster.trace().count() < event.0;
         self.jump(!is_before(&self.core), is_before);
         while is_before(&self.core) && self.advance(Instant::NEVER) {}
     }
 
     fn event_count(&self) -> u64 {
-        self.core.world.trace().count()
+        self.core.cluster.trace().count()
     }
 
     fn event_line(&self, event: EventId) -> Option<LogLine> {
@@ -329,8 +332,7 @@ impl<P: Hosted> Session for Run<P> {
     }
 
     fn highlights(&self) -> Vec<Arc<HighlightView>> {
-        let recording = self.core.recording.iter();
-        recording.flat_map(|it| &it.highlights).cloned().collect()
+        self.core.highlights.iter().cloned().collect()
     }
 
     fn stored_values(&self, key: &str) -> Vec<Option<String>> {
@@ -342,11 +344,11 @@ impl<P: Hosted> Session for Run<P> {
     }
 
     fn cluster(&self) -> ClusterView {
-        super::cluster::view(&self.plan, &self.core)
+        super::topology::view(&self.plan, &self.core)
     }
 
     fn causality(&self, event: EventId) -> Option<CausalityView> {
-        let (trace, index) = (self.core.world.trace(), &self.core.causal_index);
+        let (trace, index) = (self.core.cluster.trace(), &self.core.causal_index);
         super::causality::view(
             trace,
             index,
@@ -389,7 +391,7 @@ impl<P: Hosted> Session for Run<P> {
     }
 
     fn messages(&self) -> Vec<MessageSent> {
-        let log = self.core.world.messages();
+        let log = self.core.cluster.messages();
         let log = log.into_iter().flat_map(seedbed_sim::ChunkedVec::iter);
         // What was told again holds as it was told last.
         let last: BTreeMap<_, _> = log.map(|sent| (sent.sent_by, *sent)).collect();
@@ -398,7 +400,7 @@ impl<P: Hosted> Session for Run<P> {
 
     fn digest(&self) -> u64 {
         self.core
-            .world
+            .cluster
             .trace()
             .digest()
             .expect("sessions digest their traces")

@@ -8,9 +8,8 @@ use seedbed_protocols::storage::lsm::LsmShape;
 use seedbed_sim::{Disk, DiskCounters, Instant};
 
 use super::core::Core;
-use super::logs::failovers;
+use super::leadership::failovers;
 use super::plan::Plan;
-use super::protocol::Hosted;
 use super::views::followers;
 use crate::bounds::{self, BoundFact};
 use crate::bounds::{
@@ -20,7 +19,7 @@ use crate::bounds::{
 use crate::history::{Function, History};
 
 /// How each bound of the scenario came out, in a run that is over.
-pub(super) fn judge_bounds<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<BoundFact> {
+pub(super) fn judge_bounds(plan: &Plan, core: &Core) -> Vec<BoundFact> {
     let all = &plan.scenario.bounds;
     if all.is_empty() {
         return Vec::new();
@@ -31,11 +30,7 @@ pub(super) fn judge_bounds<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<BoundF
 }
 
 /// Lets somebody measure a run that is over.
-pub(super) fn look<P: Hosted, T>(
-    plan: &Plan,
-    core: &Core<P>,
-    measure: impl FnOnce(&RunSeen<'_>) -> T,
-) -> T {
+pub(super) fn look<T>(plan: &Plan, core: &Core, measure: impl FnOnce(&RunSeen<'_>) -> T) -> T {
     let replicas = replicas_seen(plan, core);
     let failovers = failovers(plan, core);
     measure(&RunSeen {
@@ -43,7 +38,7 @@ pub(super) fn look<P: Hosted, T>(
         never_begun: core.lifecycle.driver.never_begun_count(&plan.scenario),
         loss: core.loss,
         typing: core.typing,
-        apart: core.apart.measured(core.world.now()),
+        apart: core.apart.measured(core.cluster.now()),
         sent: Some(sent(plan, core)),
         failovers: Some(&failovers),
         differing: core.divergence.as_ref().map(|it| it.keys),
@@ -52,8 +47,8 @@ pub(super) fn look<P: Hosted, T>(
 }
 
 /// What all nodes have sent together.
-fn sent<P: Hosted>(plan: &Plan, core: &Core<P>) -> Traffic {
-    let of_each = plan.scenario.node_ids().map(|id| core.world.sent(id));
+fn sent(plan: &Plan, core: &Core) -> Traffic {
+    let of_each = plan.scenario.node_ids().map(|id| core.cluster.sent(id));
     of_each.fold(Traffic::default(), |sum, one| Traffic {
         messages: sum.messages + one.messages,
         bytes: sum.bytes + one.bytes,
@@ -61,8 +56,8 @@ fn sent<P: Hosted>(plan: &Plan, core: &Core<P>) -> Traffic {
 }
 
 /// The replicas, in their order.
-pub(super) fn replicas_seen<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<ReplicaSeen> {
-    let world = &core.world;
+pub(super) fn replicas_seen(plan: &Plan, core: &Core) -> Vec<ReplicaSeen> {
+    let cluster = &core.cluster;
     let reads = reads(&core.lifecycle.history);
     let following: Vec<_> = followers(plan, core).collect();
     let replicas = plan.scenario.node_ids().take(plan.scenario.replicas.len());
@@ -74,12 +69,16 @@ pub(super) fn replicas_seen<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Repli
             syncs,
             dir_syncs,
             ..
-        } = world.disk(id).counters();
-        let worst = || core.lag.worst(id.index(), Instant::ZERO, world.now());
+        } = cluster.disk(id).counters();
+        let worst = || {
+            core.leadership
+                .lag
+                .worst(id.index(), Instant::ZERO, cluster.now())
+        };
         let lag = following.contains(&id).then(|| worst().unwrap_or_default());
         ReplicaSeen {
-            restarts: u64::from(world.incarnation(id).0),
-            sent_bytes: world.sent(id).bytes,
+            restarts: u64::from(cluster.incarnation(id).0),
+            sent_bytes: cluster.sent(id).bytes,
             reads: reads.get(name.as_str()).copied().unwrap_or(0),
             lag: lag.map(|lag| LagSeen {
                 entries: lag.entries,
@@ -91,7 +90,7 @@ pub(super) fn replicas_seen<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Repli
                 written_bytes,
                 syncs: syncs + dir_syncs,
             },
-            log: world
+            log: cluster
                 .process(id)
                 .and_then(Inspect::retained)
                 .map(|log| LogSeen {
@@ -99,7 +98,7 @@ pub(super) fn replicas_seen<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Repli
                     slots_lost: log.slots_lost,
                     copies_taken: log.copies_taken,
                 }),
-            storage: world
+            storage: cluster
                 .process(id)
                 .and_then(Inspect::storage)
                 .map(|status| storage_seen(&status)),

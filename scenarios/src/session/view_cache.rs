@@ -6,7 +6,7 @@
 use seedbed_protocols::inspect::LogStatus;
 use seedbed_sim::{Instant, NodeId, Span};
 
-use super::lags::Lags;
+use super::leadership::Lags;
 use crate::view::{LagSeries, Window};
 
 #[derive(Clone, Default)]

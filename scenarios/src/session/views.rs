@@ -6,13 +6,13 @@ use seedbed_protocols::inspect::{Inspect, Positions, Role};
 use seedbed_sim::{ChunkedVec, EventId, Instant, NodeId, NodeState, RecordKind, Span, WallTime};
 
 use super::core::Core;
+use super::event_text;
 use super::faults::FaultEntry;
 use super::judgement::{expectation_views, findings};
 use super::plan::Plan;
-use super::protocol::Hosted;
 use super::sections::charts;
 use super::view_cache::ViewCache;
-use super::{event_text, logs};
+use crate::cluster::InFlightMessage;
 use crate::history::{Completion, Function, Operation, OperationId, Value, without_padding};
 use crate::view::{
     self, FaultView, LogLine, MessageView, NodeView, OperationState, OperationView, View, Window,
@@ -21,32 +21,33 @@ use crate::view::{
 /// How many messages on their way a view shows, the soonest.
 const IN_FLIGHT_MAX: usize = 256;
 
-pub(super) fn view<P: Hosted>(
-    plan: &Plan,
-    core: &Core<P>,
-    window: Window,
-    cache: &mut ViewCache,
-) -> View {
-    let world = &core.world;
+pub(super) fn view(plan: &Plan, core: &Core, window: Window, cache: &mut ViewCache) -> View {
+    let cluster = &core.cluster;
     let followers: Vec<NodeId> = followers(plan, core).collect();
     View {
         scenario: plan.name.clone(),
         title: plan.scenario.title.clone(),
         seed: plan.seed.0,
         window,
-        now: world.now(),
+        now: cluster.now(),
         duration: plan.scenario.duration,
         step: core.step,
-        events: world.trace().count(),
+        events: cluster.trace().count(),
         ended: core.lifecycle.ending().map(ToString::to_string),
         nodes: plan
             .scenario
             .node_ids()
             .map(|id| node_view(plan, core, id))
             .collect(),
-        reigns: logs::reigns(plan, core),
+        reigns: core.leadership.reign_views(plan),
         apart: core.apart.times(),
-        lag: cache.lag_series(&core.lag, &followers, &plan.names, window, world.now()),
+        lag: cache.lag_series(
+            &core.leadership.lag,
+            &followers,
+            &plan.names,
+            window,
+            cluster.now(),
+        ),
         operations: operation_views(core, window),
         anomalies: findings(plan, core),
         faults: core
@@ -66,10 +67,10 @@ pub(super) fn view<P: Hosted>(
     }
 }
 
-fn node_view<P: Hosted>(plan: &Plan, core: &Core<P>, id: NodeId) -> NodeView {
-    let world = &core.world;
+fn node_view(plan: &Plan, core: &Core, id: NodeId) -> NodeView {
+    let cluster = &core.cluster;
     let is_replica = plan.scenario.replica(id).is_some();
-    let process = world.process(id);
+    let process = cluster.process(id);
     let status = process.map(Inspect::status);
     let positions = process.and_then(Inspect::positions).unwrap_or_default();
     let Positions {
@@ -83,17 +84,17 @@ fn node_view<P: Hosted>(plan: &Plan, core: &Core<P>, id: NodeId) -> NodeView {
         .map(|status| status.role)
         .unwrap_or_else(|| expected_role(plan, id));
     let lag = (role.follows() && is_replica)
-        .then(|| core.lag.at(id.index(), world.now()))
+        .then(|| core.leadership.lag.at(id.index(), cluster.now()))
         .flatten();
-    let clocks = world.clocks(id);
-    let true_wall = WallTime::AT_WORLD_START + world.now().since(Instant::ZERO);
+    let clocks = cluster.clocks(id);
+    let true_wall = WallTime::AT_WORLD_START + cluster.now().since(Instant::ZERO);
     NodeView {
         id,
         name: plan.names[id.index()].clone(),
         site: plan.scenario.site(id).to_owned(),
         role: role_name(role).to_owned(),
         is_replica,
-        state: match world.node_state(id) {
+        state: match cluster.node_state(id) {
             NodeState::Up => view::NodeState::Up,
             NodeState::Starting => view::NodeState::Starting,
             NodeState::Down | NodeState::Absent => view::NodeState::Down,
@@ -106,18 +107,18 @@ fn node_view<P: Hosted>(plan: &Plan, core: &Core<P>, id: NodeId) -> NodeView {
         lag_entries: lag.map(|lag| lag.entries),
         lag_bytes: lag.map(|lag| lag.bytes),
         lag_time: lag.map(|lag| lag.time),
-        queued: world.queued(id) as u64,
-        restarts: world.incarnation(id).0,
+        queued: cluster.queued(id) as u64,
+        restarts: cluster.incarnation(id).0,
         clock_error_nanos: clocks
             .wall
             .as_nanos()
             .cast_signed()
             .wrapping_sub(true_wall.as_nanos().cast_signed()),
-        doing: match (status, world.halt_reason(id)) {
+        doing: match (status, cluster.halt_reason(id)) {
             (_, Some(reason)) => event_text::with_names(reason, &plan.names),
             (Some(status), None) => {
                 let log = process.and_then(Inspect::retained);
-                let name = |id: NodeId| core.labels.label(id, world.now()).to_owned();
+                let name = |id: NodeId| core.labels.label(id, cluster.now()).to_owned();
                 let waits_for = process.and_then(|it| it.seeking(&name)?.waits_for);
                 let doing = match waits_for {
                     Some(waits_for) => format!("appoints nobody: {waits_for}"),
@@ -127,8 +128,8 @@ fn node_view<P: Hosted>(plan: &Plan, core: &Core<P>, id: NodeId) -> NodeView {
                 let is_waiting = leads.is_some_and(|it| it.acknowledged < durable);
                 let doing = match is_waiting {
                     true => {
-                        let configuration = plan.scenario.configuration_at(world.now());
-                        let mode = P::acknowledges_under(configuration, id, &plan.names);
+                        let configuration = plan.scenario.configuration_at(cluster.now());
+                        let mode = cluster.acknowledges(configuration, Some(id), &plan.names);
                         event_text::with_mode(doing, &mode)
                     }
                     false => doing,
@@ -169,22 +170,22 @@ fn role_name(role: Role) -> &'static str {
 }
 
 /// The replicas that follow.
-pub(super) fn followers<'a, P: Hosted>(
-    plan: &'a Plan,
-    core: &'a Core<P>,
-) -> impl Iterator<Item = NodeId> + 'a {
+pub(super) fn followers<'a>(plan: &'a Plan, core: &'a Core) -> impl Iterator<Item = NodeId> + 'a {
     let replicas = plan
         .scenario
         .node_ids()
         .filter(|id| plan.scenario.replica(*id).is_some());
     replicas.filter(|id| {
-        let status = core.world.process(*id).map(|process| process.status().role);
+        let status = core
+            .cluster
+            .process(*id)
+            .map(|process| process.status().role);
         let role = status.unwrap_or_else(|| expected_role(plan, *id));
         role.follows()
     })
 }
 
-fn operation_views<P: Hosted>(core: &Core<P>, window: Window) -> Vec<OperationView> {
+fn operation_views(core: &Core, window: Window) -> Vec<OperationView> {
     let history = &core.lifecycle.history;
     let within = (0..history.count_invoked_by(window.to))
         .rev()
@@ -253,12 +254,12 @@ fn fault_view(plan: &Plan, entry: &FaultEntry) -> FaultView {
     }
 }
 
-fn message_views<P: Hosted>(core: &Core<P>) -> Vec<MessageView> {
-    let soonest = core.world.soonest_in_flight(IN_FLIGHT_MAX).into_iter();
-    let message = |message: seedbed_sim::MessageInFlight<'_, P>| MessageView {
+fn message_views(core: &Core) -> Vec<MessageView> {
+    let soonest = core.cluster.soonest_in_flight(IN_FLIGHT_MAX).into_iter();
+    let message = |message: InFlightMessage| MessageView {
         from: message.from,
         to: message.to,
-        kind: seedbed_sim::Datum::kind(message.message).0.to_owned(),
+        kind: message.kind.0.to_owned(),
         left_at: message.left_at,
         arrives_at: message.arrives_at,
     };
@@ -275,17 +276,12 @@ enum Audience {
 }
 
 /// An event in words, as views show it.
-pub(super) fn log_line<P: Hosted>(plan: &Plan, core: &Core<P>, event: EventId) -> Option<LogLine> {
+pub(super) fn log_line(plan: &Plan, core: &Core, event: EventId) -> Option<LogLine> {
     line_for(Audience::Person, plan, core, event)
 }
 
-fn line_for<P: Hosted>(
-    audience: Audience,
-    plan: &Plan,
-    core: &Core<P>,
-    event: EventId,
-) -> Option<LogLine> {
-    let trace = core.world.trace();
+fn line_for(audience: Audience, plan: &Plan, core: &Core, event: EventId) -> Option<LogLine> {
+    let trace = core.cluster.trace();
     let record = trace.get(event)?;
     let name = |id: NodeId| match audience {
         Audience::TraceFile => plan.names[id.index()].as_str(),
@@ -343,12 +339,7 @@ fn note_of(notes: &ChunkedVec<(EventId, Arc<str>)>, event: EventId) -> Option<&s
     (*noted == event).then_some(text)
 }
 
-fn fault_in_words<P: Hosted>(
-    names: &[String],
-    core: &Core<P>,
-    kind: RecordKind,
-    id: u64,
-) -> Option<String> {
+fn fault_in_words(names: &[String], core: &Core, kind: RecordKind, id: u64) -> Option<String> {
     let entry = core
         .lifecycle
         .faults
@@ -363,20 +354,20 @@ fn fault_in_words<P: Hosted>(
 }
 
 /// The events from `from` on, in words.
-pub(super) fn log_lines<'a, P: Hosted>(
+pub(super) fn log_lines<'a>(
     plan: &'a Plan,
-    core: &'a Core<P>,
+    core: &'a Core,
     from: Instant,
 ) -> impl Iterator<Item = LogLine> + 'a {
-    let trace = core.world.trace();
+    let trace = core.cluster.trace();
     let first = trace.first_at(from);
     trace
         .records(first)
         .filter_map(|(event, _)| line_for(Audience::TraceFile, plan, core, event))
 }
 
-fn latest_log_lines<P: Hosted>(plan: &Plan, core: &Core<P>, window: Window) -> Vec<LogLine> {
-    let trace = core.world.trace();
+fn latest_log_lines(plan: &Plan, core: &Core, window: Window) -> Vec<LogLine> {
+    let trace = core.cluster.trace();
     let after = trace.first_at(window.to + Span::from_nanos(1)).0;
     let first = trace
         .first_at(window.from)

@@ -26,7 +26,50 @@ fn a_family_is_run_swept_compared_shrunk_checked_drawn_and_looked_at() {
     let refused = FILE.replace("replicas = 3", "replicas = 3\nrouting = \"any-follower\"");
     bench.put("refused.toml", &refused);
     let told = bench.refuses("run refused.toml");
-    assert!(told.contains("an echo knows nothing of that"), "{told}");
+    assert!(told.contains("does not support routing"), "{told}");
+}
+
+/// Returns a scenario in which one client executes these transactions in order.
+fn transactions(texts: &[&str]) -> String {
+    let mut file = FILE.split("[[step]]").next().unwrap().to_owned();
+    for (text, at) in texts.iter().zip(1..) {
+        file += &format!(
+            "[[step]]\nat = \"{at}0ms\"\nclient = \"ann\"\ndo = \"execute\"\nstatement = \"{text}\"\n"
+        );
+    }
+    file + "[[expect]]\ncheck = \"convergence\"\nverdict = \"holds\"\n"
+}
+
+#[test]
+fn a_family_executes_transactions_on_several_keys() {
+    let bench = Bench::new();
+    let file = transactions(&["put x 1; put y 2", "put x 3; get y; get x"]);
+    bench.put("keys.toml", &file);
+    let report = bench.prints("run keys.toml --history h.jsonl");
+    assert!(report.contains("convergence holds"), "{report}");
+    let history = bench.get("h.jsonl");
+    let last = history.lines().last().unwrap();
+    assert!(last.contains(r#""key":"x""#), "{history}");
+    assert!(last.contains(r#""value":["2","3"]"#), "{history}");
+
+    // One replica gets no copies, so one transaction is enough to leave the replicas different.
+    let diverging = file.replace("replicas = 3", "replicas = 3\ncopies = 1");
+    bench.put("diverging.toml", &diverging);
+    bench.prints("shrink diverging.toml --seed 1 --keep convergence --out small.toml");
+    let small = bench.get("small.toml");
+    assert_eq!(small.matches("do = \"execute\"").count(), 1, "{small}");
+}
+
+#[test]
+fn a_family_checks_the_syntax_of_its_own_transactions() {
+    let bench = Bench::new();
+    bench.put("sql.toml", &transactions(&["DELETE FROM orders"]));
+    let error = bench.refuses("run sql.toml");
+    assert!(error.contains("sql.toml:16:13"), "{error}");
+    assert!(
+        error.contains("neither `get KEY` nor `put KEY VALUE`"),
+        "{error}"
+    );
 }
 
 /// With a setting that is wrong the check falls, and what is left of the scenario has that setting and one write.

@@ -1,22 +1,25 @@
 //! Echo: the least that a family can be, for tests of what all families have in common. The first replica keeps the keys in memory,
 //! answers everybody, and tells the others what it was told; whoever crashes forgets it all. It keeps what was written at once side by side,
-//! and adds to numbers, sets and lists.
+//! adds to numbers, sets and lists, and executes [transactions](transaction) on several keys.
+
+mod transaction;
 
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use seedbed_protocols::inspect::{Held, Inspect, Rest, Role, Status};
-use seedbed_protocols::kv::{Content, Operation, Reply, Request, CausalContext};
+use seedbed_protocols::kv::{CausalContext, Content, Operation, Reply, Request};
 use seedbed_protocols::settings::{Form, Setting};
 use seedbed_sim::{
-    Context, Datum, Disk, Halt, Kind, NodeId, Outcome, Payload, Process, Reason, RequestId, Span, SyncTicket, stable_hash,
+    Context, Datum, Disk, Halt, Kind, NodeId, Outcome, Payload, Process, Reason, RequestId, Span,
+    SyncTicket, stable_hash,
 };
 
-use super::{Ability, Family, Placement, Protocol, declared};
+use super::{Ability, Family, Protocol, declared};
+use crate::cluster::Hosted;
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
 use crate::file::{reader, write::text};
-use crate::session::host::Hosted;
 
 /// How many of the other replicas are told.
 #[derive(Clone, Debug, PartialEq)]
@@ -54,13 +57,16 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn refuses(&self, ability: Ability) -> Option<&'static str> {
-        (ability != Ability::DataTypes).then_some("an echo knows nothing of that")
+    fn abilities(&self) -> &'static [Ability] {
+        &[Ability::DataTypes, Ability::Statements]
     }
-    fn placement(&self, _: &Scenario) -> Option<Placement> {
-        let last = self.copies as u32;
-        self.partial
-            .then(|| Box::new(move |_: &str| (0..=last).map(NodeId).collect()) as Placement)
+    fn transaction_keys(&self, text: &str) -> Result<Vec<String>, String> {
+        let accesses = transaction::parse(text)?;
+        let key = |access: &Operation| String::from_utf8_lossy(access.key()).into_owned();
+        Ok(accesses.iter().map(key).collect())
+    }
+    fn numbered_name(&self, index: usize) -> String {
+        super::leader_or_follower(index)
     }
     fn message_kinds(&self) -> &'static [&'static str] {
         &["ask", "copy", "answer"]
@@ -119,7 +125,9 @@ impl Versions {
         match &self.1[..] {
             [] => None,
             [(_, one)] => Some(one.clone()),
-            all => Some(Content::Siblings(all.iter().map(|it| it.1.clone()).collect()).into_bytes()),
+            all => {
+                Some(Content::Siblings(all.iter().map(|it| it.1.clone()).collect()).into_bytes())
+            }
         }
     }
 }
@@ -134,6 +142,27 @@ pub(super) struct Node {
 }
 
 impl Node {
+    /// Performs an operation and returns its result. A transaction returns the values of its reads.
+    fn execute(&mut self, operation: &Operation, seen: &CausalContext) -> Option<Bytes> {
+        match operation {
+            Operation::Execute { statements, .. } => {
+                let accesses = transaction::parse(&String::from_utf8_lossy(statements)).ok()?;
+                // A transaction is atomic, so its writes replace every version.
+                let all = CausalContext(Bytes::copy_from_slice(&u64::MAX.to_le_bytes()));
+                let reads = accesses.iter().filter_map(|access| {
+                    let value = self.execute(access, &all);
+                    access.is_read().then(|| value.unwrap_or_default())
+                });
+                Some(Content::Elements(reads.collect()).into_bytes())
+            }
+            _ if operation.is_read() => self.keys.get(operation.key())?.content(),
+            _ => {
+                self.apply(operation, seen);
+                None
+            }
+        }
+    }
+
     /// What its writer has seen gives way, and what came meanwhile stays beside it.
     fn apply(&mut self, operation: &Operation, CausalContext(seen): &CausalContext) {
         let Versions(last, values) = self.keys.entry(operation.key().clone()).or_default();
@@ -192,31 +221,45 @@ impl Process for Node {
         })
     }
 
-    fn on_message(&mut self, from: NodeId, message: Message, cx: &mut Context<'_, Self>) -> Result<(), Halt> {
+    fn on_message(
+        &mut self,
+        from: NodeId,
+        message: Message,
+        cx: &mut Context<'_, Self>,
+    ) -> Result<(), Halt> {
         match message {
             Message::Ask(id, operation, seen) => {
+                let result = self.execute(&operation, &seen);
                 if !operation.is_read() {
-                    self.apply(&operation, &seen);
-                    for replica in (1..self.config.replicas).take(self.config.settings.copies as usize) {
-                        cx.send(NodeId(replica), Message::Copy(operation.clone(), seen.clone()));
+                    for replica in
+                        (1..self.config.replicas).take(self.config.settings.copies as usize)
+                    {
+                        cx.send(
+                            NodeId(replica),
+                            Message::Copy(operation.clone(), seen.clone()),
+                        );
                     }
                 }
                 let held = self.keys.get(operation.key()).cloned().unwrap_or_default();
                 let reply = Reply {
-                    value: held.content().filter(|_| operation.is_read()),
+                    value: result,
                     by: self.id,
                     position: 0,
                     context: CausalContext(Bytes::copy_from_slice(&held.0.to_le_bytes())),
                 };
                 cx.send(from, Message::Answer(id, reply));
             }
-            Message::Copy(operation, seen) => self.apply(&operation, &seen),
+            Message::Copy(operation, seen) => drop(self.execute(&operation, &seen)),
             Message::Answer(id, reply) => self.end(id, Outcome::Ok(reply), cx),
         }
         Ok(())
     }
 
-    fn on_timer(&mut self, RequestTimer(id): RequestTimer, cx: &mut Context<'_, Self>) -> Result<(), Halt> {
+    fn on_timer(
+        &mut self,
+        RequestTimer(id): RequestTimer,
+        cx: &mut Context<'_, Self>,
+    ) -> Result<(), Halt> {
         self.end(id, Outcome::Info(Reason::Timeout), cx);
         Ok(())
     }
@@ -225,10 +268,18 @@ impl Process for Node {
         Ok(())
     }
 
-    fn on_request(&mut self, id: RequestId, request: Request, cx: &mut Context<'_, Self>) -> Result<(), Halt> {
+    fn on_request(
+        &mut self,
+        id: RequestId,
+        request: Request,
+        cx: &mut Context<'_, Self>,
+    ) -> Result<(), Halt> {
         self.open.push(id);
         cx.set_timer(self.config.patience, RequestTimer(id));
-        cx.send(NodeId(0), Message::Ask(id, request.operation, request.context));
+        cx.send(
+            NodeId(0),
+            Message::Ask(id, request.operation, request.context),
+        );
         Ok(())
     }
 }
@@ -261,11 +312,17 @@ impl Inspect for Node {
             return Rest::IDLE;
         }
         let fingerprint = stable_hash(&self.keys).into();
-        Rest::Quiet(vec![Held { share: 0, fingerprint }])
+        Rest::Quiet(vec![Held {
+            share: 0,
+            fingerprint,
+        }])
     }
 
     fn contents(&mut self, _: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {
-        let held = self.keys.iter().filter_map(|(key, it)| Some((key.clone(), it.content()?)));
+        let held = self
+            .keys
+            .iter()
+            .filter_map(|(key, it)| Some((key.clone(), it.content()?)));
         (self.id.0 < self.config.replicas).then(|| held.collect())
     }
 }
@@ -283,6 +340,16 @@ impl Hosted for Node {
             patience: scenario.cluster.client_timeout,
         };
         vec![config; scenario.node_count()]
+    }
+
+    fn replicas_of<'a>(
+        config: &Config,
+        _: &dyn Fn(NodeId) -> Option<&'a Self>,
+        _: &str,
+        _: Span,
+    ) -> Option<Vec<NodeId>> {
+        let Settings { copies, partial } = config.settings;
+        partial.then(|| (0..=copies as u32).map(NodeId).collect())
     }
 
     fn tell((): &(), _: &[String]) -> String {

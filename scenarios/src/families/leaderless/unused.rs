@@ -10,21 +10,49 @@ use crate::families::unused::{UnusedSettings, performs};
 use crate::file::model::Scenario;
 use crate::history::Function;
 
-pub(super) fn add(settings: &Settings, extensions: &Extensions, scenario: &Scenario, unused: &mut UnusedSettings) {
-    unused.add_at_replicas(scenario, "maintenance", "leaderless replicas do not run their engine's background work");
+pub(super) fn add(
+    settings: &Settings,
+    extensions: &Extensions,
+    scenario: &Scenario,
+    unused: &mut UnusedSettings,
+) {
+    unused.add_at_replicas(
+        scenario,
+        "maintenance",
+        "leaderless replicas do not run their engine's background work",
+    );
     let mut add = |applies: bool, names: &[&'static str], reason| {
-        names.iter().filter(|_| applies).for_each(|name| unused.add(name, reason));
+        names
+            .iter()
+            .filter(|_| applies)
+            .for_each(|name| unused.add(name, reason));
     };
     let no_hints = settings.hints == Hints::Off;
-    add(no_hints, &["fallback_after", "handoff_max", "hint_window", "hints_max"], "`hints` is \"off\"");
-    add(no_hints && !settings.cluster_per_site, &["handoff_every"], "`hints` is \"off\"");
+    add(
+        no_hints,
+        &["fallback_after", "handoff_max", "hint_window", "hints_max"],
+        "`hints` is \"off\"",
+    );
+    add(
+        no_hints && !settings.cluster_per_site,
+        &["handoff_every"],
+        "`hints` is \"off\"",
+    );
     add(
         settings.hints == Hints::Strict && !uses_any(settings, scenario),
         &["fallback_after"],
         "`hints` is \"strict\", and no request has the level `any`",
     );
-    add(settings.gossip_every.is_none(), &["phi"], "`gossip_every` is not set");
-    add(settings.reads_ask == ReadsAsk::All, &["speculative_retry"], "`reads_ask` is \"all\"");
+    add(
+        settings.gossip_every.is_none(),
+        &["phi"],
+        "`gossip_every` is not set",
+    );
+    add(
+        settings.reads_ask == ReadsAsk::All,
+        &["speculative_retry"],
+        "`reads_ask` is \"all\"",
+    );
     add(
         settings.conflicts == Conflicts::LastReceived,
         &["read_repair", "anti_entropy_every", "repair"],
@@ -40,7 +68,9 @@ pub(super) fn add(settings: &Settings, extensions: &Extensions, scenario: &Scena
         &["timestamps"],
         "`conflicts` is not \"last-write-wins\"",
     );
-    let deletes = performs(scenario, |it| matches!(it, Function::Delete | Function::Remove(_)));
+    let deletes = performs(scenario, |it| {
+        matches!(it, Function::Delete | Function::Remove(_))
+    });
     add(!deletes, &["tombstone_grace"], "nothing is deleted");
     add(
         extensions.replication.iter().any(|it| it.at == Span::ZERO),
@@ -50,11 +80,16 @@ pub(super) fn add(settings: &Settings, extensions: &Extensions, scenario: &Scena
     let counts = performs(scenario, |it| matches!(it, Function::Add(_)));
     let appends = performs(scenario, |it| matches!(it, Function::Append(_)));
     let overwrites = performs(scenario, |it| {
-        !matches!(it, Function::Read | Function::Add(_) | Function::Append(_) | Function::Insert(_))
+        !matches!(
+            it,
+            Function::Read | Function::Add(_) | Function::Append(_) | Function::Insert(_)
+        )
     });
     let inserts = performs(scenario, |it| matches!(it, Function::Insert(_)));
     add(
-        settings.conflicts == Conflicts::LastWriteWins && (counts || appends || inserts) && !overwrites,
+        settings.conflicts == Conflicts::LastWriteWins
+            && (counts || appends || inserts)
+            && !overwrites,
         &["conflicts"],
         "increments, appends and additions to a set are always merged; to see last-write-wins lose an update, read the value and `put` a new one",
     );

@@ -20,13 +20,13 @@ use super::recorders::ChangeLog;
 use super::unused::UnusedSettings;
 use super::wiring::{MESH_MAX, Wiring};
 use super::{Ability, Family, Protocol, declared};
+use crate::cluster::Hosted;
+use crate::cluster::recorder::Recorder;
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
 use crate::file::reader::{Table, Value};
 use crate::file::write::{inline, text};
 use crate::history::SetMerge;
-use crate::session::host::Hosted;
-use crate::session::sections::recorder::Recorder;
 use crate::view::ClusterShape;
 
 pub(super) use seedbed_protocols::replication::multi_leader::Node;
@@ -73,9 +73,12 @@ fn configured(settings: &Settings, scenario: &Scenario) -> Settings {
 }
 
 impl Family for Settings {
-    fn refuses(&self, ability: Ability) -> Option<&'static str> {
+    fn abilities(&self) -> &'static [Ability] {
+        &[Ability::DataTypes, Ability::CompareAndSet, Ability::Numbers]
+    }
+
+    fn why_not(&self, ability: Ability) -> Option<&'static str> {
         match ability {
-            Ability::DataTypes | Ability::CompareAndSet | Ability::Numbers => None,
             Ability::Levels => Some("one leader answers"),
             Ability::Routing | Ability::Guards => {
                 Some("`reads_at` and `writes_at` select the replicas that clients ask")
@@ -86,6 +89,7 @@ impl Family for Settings {
             Ability::LateApply => Some("replicas apply changes immediately"),
             Ability::LongReads => Some("replicas answer reads immediately"),
             Ability::Statements => Some("there are no tables"),
+            _ => None,
         }
     }
 
@@ -183,7 +187,9 @@ impl Family for Settings {
         if let Some(value) = table.optional("homes") {
             match self.writes_at {
                 WritesAt::Home => self.homes = leaders.read_homes(&value),
-                WritesAt::Nearest => value.out_of_place("it applies only with `writes_at = \"home\"`"),
+                WritesAt::Nearest => {
+                    value.out_of_place("it applies only with `writes_at = \"home\"`")
+                }
             }
         }
     }
@@ -193,7 +199,11 @@ impl Family for Settings {
         declared::read(table, EXTENSIONS, &mut extensions);
         (extensions != Extensions::default()).then(|| {
             let settings = self.clone();
-            Extended { settings, extensions }.into_protocol()
+            Extended {
+                settings,
+                extensions,
+            }
+            .into_protocol()
         })
     }
 
@@ -256,7 +266,8 @@ impl Family for Settings {
 
     fn forget(&mut self, node: NodeId) {
         self.links.retain(|(a, b)| ![a, b].contains(&&node));
-        self.rewire.retain(|it| ![it.between.0, it.between.1].contains(&node));
+        self.rewire
+            .retain(|it| ![it.between.0, it.between.1].contains(&node));
         self.homes.retain(|it| it.leader != node);
     }
 }
@@ -292,13 +303,17 @@ impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
     fn read_pair(&self, value: &Value<'_>) -> Option<(NodeId, NodeId)> {
         let items = value.items("two leaders", 2)?;
         let [one, other] = &items[..] else {
-            value.wrong("is not a pair", |problem| problem.expected("the names of two leaders"));
+            value.wrong("is not a pair", |problem| {
+                problem.expected("the names of two leaders")
+            });
             return None;
         };
         let (a, b) = (self.read(one), self.read(other));
         let (a, b) = (a?, b?);
         if a == b {
-            other.wrong("names the same leader twice", |problem| problem.expected("two different leaders"));
+            other.wrong("names the same leader twice", |problem| {
+                problem.expected("two different leaders")
+            });
             return None;
         }
         Some((a, b))
@@ -321,7 +336,8 @@ impl<'a, 'b, 'v> Leaders<'a, 'b, 'v> {
             let at = at.and_then(|it| it.positive_duration());
             let unlinked = table.optional("unlink");
             let is_added = unlinked.is_none();
-            let pair = unlinked.or_else(|| table.required("link", "two leaders, or `unlink` with two"));
+            let pair =
+                unlinked.or_else(|| table.required("link", "two leaders, or `unlink` with two"));
             let between = pair.and_then(|it| self.read_pair(&it));
             table.finish();
             Some(Rewiring {

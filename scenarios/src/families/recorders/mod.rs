@@ -1,7 +1,11 @@
-//! The [recorders](crate::session::sections::recorder) of the families that have sections about past events.
+//! The [recorders](crate::cluster::recorder) of the families that have sections about past events.
 
 mod changes;
 mod quorums;
+mod ring;
+mod versions;
+pub(crate) mod words;
+pub(crate) mod writes;
 
 pub(super) use changes::ChangeLog;
 pub(super) use quorums::QuorumLog;

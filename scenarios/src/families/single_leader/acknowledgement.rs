@@ -107,7 +107,10 @@ fn read_wait(
     if let WaitKind::All | WaitKind::Majority = kind {
         let (wait, why) = match kind {
             WaitKind::All => (Wait::All, "the leader waits for all followers"),
-            _ => (Wait::Majority, "the leader waits for a majority of all replicas"),
+            _ => (
+                Wait::Majority,
+                "the leader waits for a majority of all replicas",
+            ),
         };
         for stray in [count, of].into_iter().flatten() {
             stray.out_of_place(why);
@@ -197,10 +200,16 @@ pub(super) fn written(acknowledgement: &Acknowledgement, scenario: &Scenario) ->
         }
     }
     if *level != Level::default() {
-        fields.push(("level", text::quoted(text::word_for(Level::CATALOG, *level))));
+        fields.push((
+            "level",
+            text::quoted(text::word_for(Level::CATALOG, *level)),
+        ));
     }
     if *commit != CommitPoint::default() {
-        fields.push(("commit", text::quoted(text::word_for(CommitPoint::CATALOG, *commit))));
+        fields.push((
+            "commit",
+            text::quoted(text::word_for(CommitPoint::CATALOG, *commit)),
+        ));
     }
     if let Some(patience) = fall_back_after {
         fields.push(("fall_back_after", text::duration(*patience)));

@@ -6,7 +6,9 @@ mod retention;
 mod unused;
 mod upstream;
 
-use seedbed_protocols::replication::single_leader::{Election, Message, Note, Reads, SETTINGS, Wait};
+use seedbed_protocols::replication::single_leader::{
+    Election, Message, Note, Reads, SETTINGS, Wait,
+};
 use seedbed_sim::{NodeId, Span};
 
 use super::services::read_phi;
@@ -27,21 +29,31 @@ pub(super) fn standard() -> Settings {
 }
 
 impl Family for Settings {
-    fn refuses(&self, ability: Ability) -> Option<&'static str> {
+    fn abilities(&self) -> &'static [Ability] {
+        &[
+            Ability::Routing,
+            Ability::Guards,
+            Ability::Partitions,
+            Ability::Upstreams,
+            Ability::MayLead,
+            Ability::LateApply,
+            Ability::LongReads,
+            Ability::Numbers,
+        ]
+    }
+
+    fn why_not(&self, ability: Ability) -> Option<&'static str> {
         match ability {
             Ability::Statements => Some("this protocol has no tables"),
             Ability::DataTypes => Some("this protocol stores only whole values"),
             Ability::CompareAndSet => Some("this protocol has no conditional writes"),
             Ability::Levels => Some("one replica answers"),
-            Ability::Routing
-            | Ability::Guards
-            | Ability::Partitions
-            | Ability::Upstreams
-            | Ability::MayLead
-            | Ability::LateApply
-            | Ability::LongReads
-            | Ability::Numbers => None,
+            _ => None,
         }
+    }
+
+    fn numbered_name(&self, index: usize) -> String {
+        super::leader_or_follower(index)
     }
 
     fn message_kinds(&self) -> &'static [&'static str] {
@@ -49,7 +61,14 @@ impl Family for Settings {
     }
 
     fn periodic_kinds(&self) -> &'static [&'static str] {
-        &["heartbeat", "append-ok", "alive", "applied", "how-far", "so-far"]
+        &[
+            "heartbeat",
+            "append-ok",
+            "alive",
+            "applied",
+            "how-far",
+            "so-far",
+        ]
     }
 
     fn note_kinds(&self) -> &'static [&'static str] {
@@ -93,13 +112,16 @@ impl Family for Settings {
         }
         let is_one_group = !self.elects() && partitions.is_empty();
         let names = members.names;
-        self.upstreams = upstream::read(&members.places.upstreams, self.leader, is_one_group, names);
+        self.upstreams =
+            upstream::read(&members.places.upstreams, self.leader, is_one_group, names);
         if let Some(value) = table.optional("acknowledgement")
             && let Some(read) = acknowledgement::read(&value, self.leader, &self.upstreams, names)
         {
             if !partitions.is_empty() && matches!(read.wait, Wait::Any(..) | Wait::First(..)) {
                 value.wrong("waits for specific followers", |problem| {
-                    problem.expected("`all` or `majority`, because each partition has its own followers")
+                    problem.expected(
+                        "`all` or `majority`, because each partition has its own followers",
+                    )
                 });
             }
             self.acknowledgement = read;
@@ -174,7 +196,10 @@ impl Family for Settings {
         }
         self.retention.segment_bytes = 0;
         match &mut self.retention.keep {
-            Keep::Everything | Keep::Slots { at_most_bytes: None } => {}
+            Keep::Everything
+            | Keep::Slots {
+                at_most_bytes: None,
+            } => {}
             Keep::Slots {
                 at_most_bytes: Some(count),
             }
@@ -218,7 +243,9 @@ fn read_election(value: &Value<'_>, settings: &mut Settings) {
     };
     if timeout <= settings.heartbeat {
         value.wrong("is not longer than a heartbeat", |problem| {
-            problem.expected("several heartbeats, so that one late heartbeat does not start an election")
+            problem.expected(
+                "several heartbeats, so that one late heartbeat does not start an election",
+            )
         });
         return;
     }
@@ -227,7 +254,8 @@ fn read_election(value: &Value<'_>, settings: &mut Settings) {
 }
 
 fn written_election(settings: &Settings) -> String {
-    let Election { timeout, pre_vote } = settings.election.expect("it is written where there is one");
+    let Election { timeout, pre_vote } =
+        settings.election.expect("it is written where there is one");
     let timeout = ("timeout", text::duration(timeout));
     let phi = settings.phi.map(|phi| ("phi", phi.to_string()));
     let pre_vote = pre_vote.then(|| ("pre_vote", "true".to_owned()));
@@ -245,12 +273,15 @@ fn check_first_leaders(members: &Members<'_, '_>, leader: NodeId) {
     let never_lead = members.places.never_lead.iter();
     for (id, value) in never_lead.filter(|(id, _)| leads_first(id)) {
         let name = quoted(&members.replicas[id.index()].name);
-        value.wrong(&format!("is false, but {name} is the initial leader"), |problem| {
-            problem.expected(match partitions.is_empty() {
-                true => "another `leader` in [cluster]",
-                false => "another replica listed first in its [[partition]]",
-            })
-        });
+        value.wrong(
+            &format!("is false, but {name} is the initial leader"),
+            |problem| {
+                problem.expected(match partitions.is_empty() {
+                    true => "another `leader` in [cluster]",
+                    false => "another replica listed first in its [[partition]]",
+                })
+            },
+        );
     }
 }
 

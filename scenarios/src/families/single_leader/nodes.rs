@@ -11,9 +11,9 @@ use seedbed_protocols::replication::single_leader::{
 };
 use seedbed_sim::{NodeId, SimDisk, stable_hash};
 
+use crate::cluster::Hosted;
 use crate::families::{Protocol, ServiceKind};
 use crate::file::model::{self, Scenario};
-use crate::session::host::Hosted;
 
 /// The settings of each partition, and where its keys begin.
 fn partitions(scenario: &Scenario, planted: Planted) -> Vec<(Bytes, Settings)> {
@@ -91,9 +91,7 @@ fn waits_for(acknowledgement: &Acknowledgement, names: &[String]) -> String {
     };
     let patience = acknowledgement
         .fall_back_after
-        .map_or_else(String::new, |patience| {
-            format!(", for at most {patience}")
-        });
+        .map_or_else(String::new, |patience| format!(", for at most {patience}"));
     format!("waits for {whom}{level}{patience}")
 }
 

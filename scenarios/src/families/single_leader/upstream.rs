@@ -25,10 +25,9 @@ pub(super) fn read(
         {
             upstreams.push(upstream);
             if is_ring(&upstreams, *follower) {
-                value.wrong(
-                    "forms a cycle that does not reach the leader",
-                    |problem| problem.expected("a follower that gets the log from elsewhere"),
-                );
+                value.wrong("forms a cycle that does not reach the leader", |problem| {
+                    problem.expected("a follower that gets the log from elsewhere")
+                });
                 upstreams.pop();
             }
         }

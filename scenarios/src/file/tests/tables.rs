@@ -83,7 +83,7 @@ fn what_is_wrong_with_statements_is_told_where_they_stand() {
         ),
         (
             told(&single_leader),
-            "`statement` has no place here: statements require `protocol = \"tables\"`",
+            "`statement` has no place here: statements require the protocol `tables`",
         ),
     ] {
         assert!(told.contains(expected), "{told}");

@@ -22,12 +22,10 @@ use seedbed_sim::{EventId, Instant, NodeId, RecordKind, Span, Trace};
 use self::content::{Content, Range};
 use self::filter::Filter;
 use super::causality::{CausalIndex, causes};
-use super::cluster::pool;
 use super::core::Core;
 use super::faults::FaultEntry;
-use super::logs;
 use super::plan::Plan;
-use super::protocol::Hosted;
+use super::topology::pool;
 use crate::file::model::Arrivals;
 use crate::history::{self, History, Operation, OperationId};
 use crate::view::{DiagramQuery, DiagramView, PoolView, ReignView};
@@ -59,17 +57,17 @@ struct Story {
     from: Option<Instant>,
 }
 
-pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>, query: &DiagramQuery) -> DiagramView {
+pub(super) fn view(plan: &Plan, core: &Core, query: &DiagramQuery) -> DiagramView {
     let source = Source {
         plan,
-        now: core.world.now(),
-        trace: core.world.trace(),
+        now: core.cluster.now(),
+        trace: core.cluster.trace(),
         index: &core.causal_index,
         history: &core.lifecycle.history,
         faults: &core.lifecycle.faults,
         pools: Vec::new(),
-        reigns: logs::reigns(plan, core),
-        in_flight: core.world.arrivals().collect(),
+        reigns: core.leadership.reign_views(plan),
+        in_flight: core.cluster.arrivals(),
     };
     build(source, query)
 }

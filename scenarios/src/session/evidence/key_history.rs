@@ -5,7 +5,8 @@ use std::ops::Range;
 use seedbed_protocols::inspect::Positions;
 use seedbed_sim::{EventId, NodeId};
 
-use super::{Evidence, Recording, contents, includes, shows, stored_key};
+use super::{Evidence, Recording, includes, shows, stored_key};
+use crate::cluster::values;
 use crate::history::{Operation, Value};
 use crate::trace::{TraceEvent, What};
 
@@ -200,7 +201,7 @@ impl KeyHistory {
         Some(
             rows.iter()
                 .find(|(key, _)| key == self.key.as_bytes())
-                .map(|(_, value)| contents::value(value)),
+                .map(|(_, value)| values::value(value)),
         )
     }
 

@@ -3,7 +3,7 @@
 //! The trace records that a message was delivered, but not what it contained. To learn where a write was at some moment, a
 //! [`KeyHistory`] replays part of the run and reads the key from a copy of each replica. This works for every protocol.
 //!
-//! [`Evidence`] is the only part that is compiled once per protocol. [`Recording`] builds the queries on it.
+//! [`Evidence`] gives access to one moment of a run, and [`Recording`] builds queries on it.
 
 mod counters;
 mod key_history;
@@ -14,14 +14,14 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use seedbed_protocols::inspect::Positions;
-use seedbed_sim::{EventId, Instant, NodeId};
+use seedbed_sim::{EventId, Instant, NodeId, Span};
 
+pub(crate) use crate::cluster::values::stored_key;
 pub(crate) use counters::{CounterHistory, Setback, count, is_counter, missed_sum};
 pub(crate) use key_history::{KeyHistory, ValueChange};
-pub(crate) use updates::{includes, missed_update, shows, stored_key};
+pub(crate) use updates::{includes, missed_update, shows};
 
 use super::core::Core;
-use super::protocol::Hosted;
 use super::{Session, contents, events};
 use crate::failovers::{self, Reign};
 use crate::file::model::Scenario;
@@ -48,6 +48,8 @@ pub trait Evidence {
     fn data_hash(&self, node: NodeId) -> Option<u64>;
     /// A replica's data, read from a copy. `None` if it is down or its disk fails.
     fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>>;
+    /// See [`Hosted::replicas_of`](crate::cluster::Hosted::replicas_of).
+    fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>>;
     /// Who led when, by partition.
     fn reigns(&self) -> Vec<&[Reign]>;
     /// Where the replicas differ at the end.
@@ -56,18 +58,18 @@ pub trait Evidence {
     fn change_warnings(&self) -> &[String];
 }
 
-impl<P: Hosted> Evidence for Core<P> {
+impl Evidence for Core {
     fn event_count(&self) -> u64 {
-        self.world.trace().count()
+        self.cluster.trace().count()
     }
 
     fn event(&self, event: EventId) -> Option<TraceEvent> {
-        let record = self.world.trace().get(event)?;
+        let record = self.cluster.trace().get(event)?;
         Some(events::trace_event(self, event, record))
     }
 
     fn first_event_at(&self, at: Instant) -> EventId {
-        self.world.trace().first_at(at)
+        self.cluster.trace().first_at(at)
     }
 
     fn finding_count(&self) -> usize {
@@ -75,26 +77,28 @@ impl<P: Hosted> Evidence for Core<P> {
     }
 
     fn positions(&self, node: NodeId) -> Option<Positions> {
-        self.world.process(node)?.positions()
+        self.cluster.process(node)?.positions()
     }
 
     fn epoch(&self, node: NodeId) -> Option<u64> {
-        self.world.process(node)?.following()?.epoch
+        self.cluster.process(node)?.following()?.epoch
     }
 
     fn data_hash(&self, node: NodeId) -> Option<u64> {
-        self.world.process(node)?.held()
+        self.cluster.process(node)?.held()
     }
 
     fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>> {
-        let mut process = self.world.process(node)?.clone();
-        let mut disk = self.world.disk(node).clone();
-        disk.disarm_crash();
+        let (mut process, mut disk) = self.cluster.copy_node(node)?;
         process.contents(&mut disk)
     }
 
+    fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>> {
+        self.cluster.replicas_of(key, at)
+    }
+
     fn reigns(&self) -> Vec<&[Reign]> {
-        self.reigns.iter().map(super::reigns::Reigns::all).collect()
+        self.leadership.reigns().collect()
     }
 
     fn divergence(&self) -> Option<&Divergence> {
@@ -258,22 +262,15 @@ impl<'a> Recording<'a> {
 
     /// The replicas that are meant to hold a key at a time, if the changes that were due by then are complete.
     pub(crate) fn replicas_at(&self, key: &str, at: Instant) -> Vec<NodeId> {
-        let family = self.scenario.cluster.protocol.family();
-        family
-            .placement_at(self.scenario, at.since(Instant::ZERO))
-            .map_or_else(|| self.replicas_of(key), |placement| placement(key))
+        self.evidence
+            .replicas_of(key, at.since(Instant::ZERO))
+            .unwrap_or_else(|| self.replicas_of(key))
     }
 
     /// The replicas that are meant to hold a key at the end of the run.
     pub(crate) fn replicas_of(&self, key: &str) -> Vec<NodeId> {
-        if let Some(placement) = self
-            .scenario
-            .cluster
-            .protocol
-            .family()
-            .placement(self.scenario)
-        {
-            return placement(key);
+        if let Some(replicas) = self.evidence.replicas_of(key, Span::MAX) {
+            return replicas;
         }
         let covers = |id: &NodeId| {
             let range = contents::keys_of(self.scenario, *id);
@@ -344,13 +341,7 @@ impl<'a> Recording<'a> {
             return Vec::new();
         };
         // Where keys are not placed on some of the replicas, a replica answers from its own data.
-        let has_quorums = self
-            .scenario
-            .cluster
-            .protocol
-            .family()
-            .placement(self.scenario)
-            .is_some();
+        let has_quorums = self.evidence.replicas_of("", Span::ZERO).is_some();
         let Some(coordinator) = self.coordination(operation).filter(|_| has_quorums) else {
             return vec![answer];
         };

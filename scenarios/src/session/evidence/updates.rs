@@ -5,15 +5,6 @@ use crate::history::{Function, History, Operation, OperationId, Source, Value};
 /// How many operations before a read are searched for an update that its witness does not name.
 const LOOKBACK_OPERATIONS: u32 = 2_000;
 
-/// The key that an update changes. For a create, it ends with the assigned number.
-pub(crate) fn stored_key(update: &Operation) -> String {
-    match (&update.function, update.returned()) {
-        (Function::Create(_), Some(Value::Text(number))) => format!("{}/{number}", update.key),
-        (Function::Create(_), Some(number)) => format!("{}/{number}", update.key),
-        _ => update.key.to_string(),
-    }
-}
-
 /// The siblings or elements of a value, or the value itself.
 fn parts(value: Option<&Value>) -> &[Value] {
     value.map_or(&[], |it| it.as_list().unwrap_or(std::slice::from_ref(it)))

@@ -14,7 +14,6 @@ use super::changes::{describe_assignments, describe_interception};
 use super::core::Core;
 use super::milestones::{Milestone, MilestoneSeries};
 use super::plan::Plan;
-use super::protocol::Hosted;
 use super::reports::{Telling, report};
 use super::sections::sections;
 use super::view_cache::ViewCache;
@@ -31,13 +30,13 @@ const SAME_MOMENT: Span = Span::from_millis(20);
 const SERIES_LINES_MAX: usize = 3;
 
 /// The report of a finished run, with its story.
-pub(super) fn narrated_report<P: Hosted>(plan: &Plan, core: &Core<P>) -> NarratedReport {
+pub(super) fn narrated_report(plan: &Plan, core: &Core) -> NarratedReport {
     let report = report(plan, core, Telling::Explained);
     let history = &core.lifecycle.history;
     // Lines with equal times keep this order, in which causes precede their effects.
     let mut story = faults::lines(&core.lifecycle.faults, &plan.names);
-    story.extend(changes(plan, core.world.now()));
-    story.extend(operations::lines(&plan.scenario, history, &core.labels));
+    story.extend(changes(plan, core.cluster.now()));
+    story.extend(operations::lines(&plan.scenario, core));
     story.extend(report.failovers.iter().map(failover));
     for series in &core.milestones.series {
         story.extend(milestones(plan, core, series));
@@ -133,7 +132,7 @@ fn failover(failover: &FailoverReport) -> StoryLine {
 }
 
 /// A line for each milestone. Nodes that do the same one after the other share a line, and a long series gets only one.
-fn milestones<P: Hosted>(plan: &Plan, core: &Core<P>, series: &MilestoneSeries) -> Vec<StoryLine> {
+fn milestones(plan: &Plan, core: &Core, series: &MilestoneSeries) -> Vec<StoryLine> {
     let subject = |it: &Milestone| match plan.scenario.client(it.node) {
         Some(client) if client.user != client.name => format!("{}'s client", user_name(client)),
         _ => core.labels.label(it.node, it.at).to_owned(),

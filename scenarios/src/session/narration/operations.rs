@@ -7,12 +7,14 @@ use seedbed_sim::{Instant, Span};
 
 use super::{is_generated, user_name};
 use crate::checkers::{FinalState, Setting};
+use crate::cluster::Cluster;
 use crate::file::model::Scenario;
 use crate::history::{Completion, Function, History, Operation, OperationId, Value};
 use crate::measures::each_read;
 use crate::report::text::{list, nanos, plural, shorten};
 use crate::report::{Report, StoryLine};
 use crate::session::NodeLabels;
+use crate::session::core::Core;
 
 const VALUE_CHARS_MAX: usize = 64;
 const STATEMENT_CHARS_MAX: usize = 120;
@@ -27,7 +29,8 @@ const FINAL_KEYS_MAX: usize = 3;
 const SLOW: Span = Span::from_millis(50);
 
 /// A line for each scripted operation.
-pub(super) fn lines(scenario: &Scenario, history: &History, labels: &NodeLabels) -> Vec<StoryLine> {
+pub(super) fn lines(scenario: &Scenario, core: &Core) -> Vec<StoryLine> {
+    let (history, labels) = (&core.lifecycle.history, &core.labels);
     if scenario.steps.is_empty() {
         return Vec::new();
     }
@@ -40,7 +43,7 @@ pub(super) fn lines(scenario: &Scenario, history: &History, labels: &NodeLabels)
     let narrator = Narrator {
         scenario,
         labels,
-        names_replicas: names_replicas(scenario),
+        names_replicas: names_replicas(scenario, &*core.cluster),
         stale_reads,
         collections: collections(history),
     };
@@ -187,15 +190,9 @@ impl Narrator<'_> {
 }
 
 /// Whether it matters who answered. If each key has its own replicas, several answer together, unless the script picks one.
-fn names_replicas(scenario: &Scenario) -> bool {
-    let has_placement = scenario
-        .cluster
-        .protocol
-        .family()
-        .placement(scenario)
-        .is_some();
+fn names_replicas(scenario: &Scenario, cluster: &dyn Cluster) -> bool {
     scenario.steps.iter().any(|step| step.replica.is_some())
-        || (scenario.replicas.len() > 1 && !has_placement)
+        || (scenario.replicas.len() > 1 && !cluster.places_keys())
 }
 
 /// The keys that hold sets or lists. Several values under any other key are siblings.

@@ -15,39 +15,27 @@ use seedbed_sim::NodeId;
 use crate::history::{History, without_padding};
 use crate::measures::{Behind, StaleReads};
 use crate::session::core::Core;
-use crate::session::logs;
+use crate::session::leadership;
 use crate::session::plan::Plan;
-use crate::session::protocol::Hosted;
 use crate::session::view_cache::ViewCache;
 use crate::view::{BarsView, FactView, PartKind, PartView, PlacesView, RowView, SectionView};
 
 /// The logs, the stale reads, and a chart for each title that a node reports.
-pub(super) fn sections<P: Hosted>(
-    plan: &Plan,
-    core: &Core<P>,
-    cache: &mut ViewCache,
-) -> Vec<SectionView> {
+pub(super) fn sections(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<SectionView> {
     let name = |id: NodeId| plan.names[id.index()].clone();
     let node = |id: NodeId| NodeTold {
         name: name(id),
         is_replica: plan.scenario.replica(id).is_some(),
-        sections: core.world.process(id).map(|it| it.sections(&name)),
+        sections: core.cluster.process(id).map(|it| it.sections(&name)),
     };
     let nodes: Vec<NodeTold> = plan.scenario.node_ids().map(node).collect();
-    let logs = logs::section(plan, core, cache).into_iter();
+    let logs = leadership::log_section(plan, core, cache).into_iter();
     let mut sections: Vec<SectionView> = logs.chain(beside_each_other(&nodes)).collect();
-    // Asking the family builds its ring, which is too slow for every frame.
-    if core.stale_reads.is_some() || shows_stale_reads(plan) {
+    if core.cluster.places_keys() {
         let stale_reads = stale_reads(&core.lifecycle.history, core.stale_reads.as_ref());
         sections.splice(..0, stale_reads);
     }
     sections
-}
-
-/// Whether the run's protocol has a section of stale reads.
-pub(in crate::session) fn shows_stale_reads(plan: &Plan) -> bool {
-    let family = plan.scenario.cluster.protocol.family();
-    family.placement(&plan.scenario).is_some()
 }
 
 /// The latest reads that did not return the latest write, each with how far it was behind; `None`: there are none.

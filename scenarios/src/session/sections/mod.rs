@@ -3,45 +3,38 @@
 //! ```text
 //!   messages and notes ──► the family's recorder ──► tables, graphs, charts ──┐
 //!   each node's Inspect::sections ──► by_node ──► charts ─────────────────────┼──► ProtocolSection
-//!   the replicas' logs ──► session/logs.rs ──► a chart ───────────────────────┘
+//!   the replicas' logs ──► session/leadership ──► a chart ────────────────────┘
 //! ```
 //!
-//! A [`recorder`] suits past events, which a node forgets when it crashes. [`by_node`] suits a node's present state, and needs nothing
-//! but the protocol's own code. If both give a section the same title, people are shown the recorder's. [`versions`], [`writes`], [`ring`] and
-//! [`words`] are parts that recorders share.
+//! A [recorder](crate::cluster::recorder) suits past events, which a node forgets when it crashes. [`by_node`] suits a node's present state, and needs nothing
+//! but the protocol's own code. If both give a section the same title, people are shown the recorder's.
 //!
 //! Recording costs time that a sweep should not spend. A session records from the start if it keeps its whole trace, or if it is told to.
 //! Otherwise it replays the run when it is first asked for a section.
 
 mod by_node;
-pub(crate) mod recorder;
-pub(crate) mod ring;
-pub(crate) mod versions;
-pub(crate) mod words;
-pub(crate) mod writes;
 
 use std::sync::Arc;
 
 use bytes::Bytes;
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_sim::{EventId, NodeId, NodeState, TraceLevel};
+use seedbed_sim::{EventId, NodeId, TraceLevel};
 
-pub(super) use self::by_node::shows_stale_reads;
-use self::recorder::{Observed, RunState, Step};
 use super::core::Core;
 use super::evidence::stored_key;
 use super::plan::Plan;
-use super::protocol::Hosted;
 use super::view_cache::ViewCache;
+use crate::cluster::recorder::RunContext;
+use crate::families::recorders::words;
+use crate::history::History;
 use crate::view::{FactView, HighlightView, ProtocolSection, SectionKind, SectionView, TableCell};
 
 /// The most replicas whose values are read for their cards. A larger cluster has no room for them.
 const CARDS_MAX: usize = 24;
 
 /// All sections now. `key` is the selected key; by default, that of the latest operation.
-pub(super) fn sections<P: Hosted>(
+pub(super) fn sections(
     plan: &Plan,
-    core: &Core<P>,
+    core: &Core,
     key: Option<&str>,
     cache: &mut ViewCache,
 ) -> Vec<ProtocolSection> {
@@ -61,11 +54,7 @@ pub(super) fn sections<P: Hosted>(
 
 /// All sections as charts, which is the only kind that [`View`](crate::view::View) and [`Report`](crate::report::Report) can hold. The rows
 /// of a table become facts.
-pub(super) fn charts<P: Hosted>(
-    plan: &Plan,
-    core: &Core<P>,
-    cache: &mut ViewCache,
-) -> Vec<SectionView> {
+pub(super) fn charts(plan: &Plan, core: &Core, cache: &mut ViewCache) -> Vec<SectionView> {
     let by_node = by_node::sections(plan, core, cache);
     let mut recorded = recorded(plan, core, None);
     recorded.retain(|it| by_node.iter().all(|chart| chart.title != it.title));
@@ -107,10 +96,10 @@ fn chart(section: ProtocolSection) -> SectionView {
     }
 }
 
-fn recorded<P: Hosted>(plan: &Plan, core: &Core<P>, key: Option<&str>) -> Vec<ProtocolSection> {
-    let Some(recording) = &core.recording else {
+fn recorded(plan: &Plan, core: &Core, key: Option<&str>) -> Vec<ProtocolSection> {
+    if !core.is_recording {
         return Vec::new();
-    };
+    }
     let latest = || {
         core.lifecycle
             .history
@@ -119,87 +108,46 @@ fn recorded<P: Hosted>(plan: &Plan, core: &Core<P>, key: Option<&str>) -> Vec<Pr
             .map(stored_key)
     };
     let key = key.map(str::to_owned).or_else(latest).unwrap_or_default();
-    with_state(plan, core, |state| recording.recorder.sections(state, &key))
+    let run = run_context(plan, &core.lifecycle.history);
+    core.cluster.recorded_sections(run, &key)
 }
 
 /// Shows a step to the run's recorder.
-pub(super) fn record<P: Hosted>(
-    plan: &Plan,
-    core: &mut Core<P>,
-    events: &[Observed<P>],
-    nodes: &[NodeId],
-) {
-    let Some(mut recording) = core.recording.take() else {
-        return;
-    };
-    let step = Step { events, nodes };
-    let highlights = with_state(plan, core, |state| recording.recorder.record(&step, state));
+pub(super) fn record(plan: &Plan, core: &mut Core, nodes: &[NodeId]) {
+    let run = run_context(plan, &core.lifecycle.history);
+    let highlights = core.cluster.record(run, nodes);
     // Only a run with a trace can be searched for them.
     if plan.trace == TraceLevel::Full {
         for (title, summary) in highlights {
-            recording.highlights.push_back(Arc::new(HighlightView::new(
-                core.world.now(),
-                EventId(core.world.trace().count()),
+            core.highlights.push_back(Arc::new(HighlightView::new(
+                core.cluster.now(),
+                EventId(core.cluster.trace().count()),
                 title,
                 summary,
             )));
         }
     }
-    core.recording = Some(recording);
 }
 
 /// What each replica stores under a key, in words; `None` where that is not known.
-pub(super) fn stored_values<P: Hosted>(
-    plan: &Plan,
-    core: &Core<P>,
-    key: &str,
-) -> Vec<Option<String>> {
+pub(super) fn stored_values(plan: &Plan, core: &Core, key: &str) -> Vec<Option<String>> {
     let keys = [Bytes::copy_from_slice(key.as_bytes())];
     let replicas = plan.scenario.node_ids().take(plan.replica_count());
     replicas
         .filter(|_| plan.replica_count() <= CARDS_MAX)
         .map(|it| {
             Some(words::stored(
-                &read_values(core, it, &keys)?[0],
+                &core.cluster.read_values(it, &keys)?[0],
                 words::VALUE_CHARS_MAX,
             ))
         })
         .collect()
 }
 
-fn read_values<P: Hosted>(
-    core: &Core<P>,
-    node: NodeId,
-    keys: &[Bytes],
-) -> Option<Vec<StoredValue>> {
-    let mut process = core.world.process(node)?.clone();
-    let mut disk = core.world.disk(node).clone();
-    disk.disarm_crash();
-    keys.iter()
-        .map(|key| process.value(&mut disk, key))
-        .collect()
-}
-
-fn with_state<P: Hosted, T>(
-    plan: &Plan,
-    core: &Core<P>,
-    call: impl FnOnce(&RunState<'_, P>) -> T,
-) -> T {
-    let world = &core.world;
-    call(&RunState {
-        now: world.now(),
+fn run_context<'a>(plan: &'a Plan, history: &'a History) -> RunContext<'a> {
+    RunContext {
         scenario: &plan.scenario,
-        config: &world.node_spec(NodeId(0)).config,
         names: &plan.names,
-        history: &core.lifecycle.history,
-        process: &|node| world.process(node),
-        is_paused: &|node| world.node_state(node) == NodeState::Paused,
-        is_cut: &|from, to| {
-            world
-                .faults()
-                .iter()
-                .any(|it| it.fault.cuts(from, to).is_some())
-        },
-        values: &|node, keys| read_values(core, node, keys),
-    })
+        history,
+    }
 }

@@ -19,8 +19,8 @@ use seedbed_sim::{Instant, NodeId, Span, WallTime};
 
 use super::super::columns;
 use super::{Accepted, State, settings};
+use crate::families::recorders::words::{self, VALUE_CHARS_MAX};
 use crate::report::text::plural;
-use crate::session::sections::words::{self, VALUE_CHARS_MAX};
 use crate::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableRow, TableView, Tone,
 };
@@ -229,7 +229,7 @@ fn winners<'a>(
     writes: &'a [Accepted],
     state: &State<'_>,
 ) -> Vec<&'a Accepted> {
-    let is_applied = |write: &Accepted| match (state.process)(replica) {
+    let is_applied = |write: &Accepted| match state.process(replica) {
         Some(Node::Replica(replica)) => replica.applied().contains(write.change.dot),
         _ => true,
     };

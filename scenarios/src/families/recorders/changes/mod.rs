@@ -15,9 +15,10 @@ use seedbed_sim::{Instant, NodeId};
 
 use self::conflicts::Conflicts;
 use self::paths::Path;
-use crate::session::sections::recorder::{Observed, Recorder, RunState, Step};
-use crate::session::sections::writes::{WRITES_MAX, Write};
-use crate::session::sections::{versions, words};
+use super::versions;
+use crate::cluster::recorder::{Observed, Recorder, RunState, Step};
+use crate::families::recorders::words;
+use crate::families::recorders::writes::{WRITES_MAX, Write};
 use crate::view::ProtocolSection;
 
 /// How many of the latest changes are followed to each replica.
@@ -99,7 +100,7 @@ impl Recorder<Node> for ChangeLog {
             }
         }
         for node in step.nodes {
-            let Some(Node::Replica(replica)) = (state.process)(*node) else {
+            let Some(Node::Replica(replica)) = state.process(*node) else {
                 continue;
             };
             let is_new = |it: &&Arc<Change>| !self.known.contains(it.dot);

@@ -9,8 +9,8 @@ use seedbed_sim::{Instant, NodeId};
 
 use super::super::{REPLICA_COLUMNS_MAX, columns};
 use super::{Accepted, State};
+use crate::families::recorders::words::{self, VALUE_CHARS_MAX};
 use crate::report::text::plural;
-use crate::session::sections::words::{self, VALUE_CHARS_MAX};
 use crate::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };
@@ -85,7 +85,7 @@ impl Path {
     fn cell(&self, replica: NodeId, state: &State<'_>) -> TableCell {
         let is_leader = replica == self.accepted.change.leader;
         let Some(arrival) = self.arrivals.get(&replica) else {
-            return match (state.process)(replica) {
+            return match state.process(replica) {
                 _ if is_leader => TableCell::new("✗ written here, lost in a crash", Tone::Bad),
                 Some(_) => TableCell::new("not yet", Tone::Warning),
                 None => TableCell::new("✗ down", Tone::Bad),

@@ -7,7 +7,7 @@ use seedbed_sim::{DropReason, NodeId, Reason};
 
 use super::State;
 use super::request::{CatchUp, Obstacle, Request, RequestResult, Response};
-use crate::session::sections::words::{self, VALUE_CHARS_MAX};
+use crate::families::recorders::words::{self, VALUE_CHARS_MAX};
 use crate::view::{TableCell, Tone};
 
 pub(super) fn operation_text(request: &Request, names_key: bool, state: &State<'_>) -> String {

@@ -9,7 +9,7 @@ use super::{QuorumLog, RequestId, State};
 impl QuorumLog {
     /// Reads a node's new and finished requests, and those that the step may have changed.
     pub(super) fn follow(&mut self, node: NodeId, numbers: &[u64], state: &State<'_>) {
-        let Some(process) = (state.process)(node) else {
+        let Some(process) = state.process(node) else {
             self.latest_numbers.remove(&node);
             self.calls.retain(|(client, _), _| *client != node);
             for (number, id) in self.open.remove(&node).unwrap_or_default() {

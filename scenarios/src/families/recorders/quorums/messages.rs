@@ -118,9 +118,9 @@ impl QuorumLog {
             },
         );
         // A connection keeps a message until a cut or a pause is over, so no loss is ever recorded.
-        if (state.is_cut)(from, to) {
+        if state.is_cut(from, to) {
             self.on_lost(send, DropReason::Cut);
-        } else if !is_answer && (state.is_paused)(to) {
+        } else if !is_answer && state.is_paused(to) {
             self.obstruct(request, replica, Obstacle::Paused);
         }
     }
@@ -176,7 +176,7 @@ impl QuorumLog {
         let Some(key) = self.calls.get(&call).map(|it| it.operation.key().clone()) else {
             return;
         };
-        let node = (state.process)(coordinator.unwrap_or(call.0));
+        let node = state.process(coordinator.unwrap_or(call.0));
         let replicas = node.map_or(Vec::new(), |it| {
             it.replicas_at(ring_position(&key)).to_vec()
         });
@@ -188,7 +188,7 @@ impl QuorumLog {
             coordinator,
             responses: replicas
                 .iter()
-                .filter(|it| (state.process)(**it).is_none())
+                .filter(|it| state.process(**it).is_none())
                 .map(down)
                 .collect(),
             replicas,
@@ -212,7 +212,7 @@ impl QuorumLog {
             }
             // A coordinator repairs itself without a message.
             Note::Repaired { replica, key } if *replica == node => {
-                let finished = (state.process)(node).into_iter().flat_map(Node::requests);
+                let finished = state.process(node).into_iter().flat_map(Node::requests);
                 let read = finished
                     .filter(|it| it.is_over() && it.key() == key && it.written().is_none())
                     .last();

@@ -24,8 +24,9 @@ use seedbed_sim::{EventId, Instant, NodeId};
 
 use self::messages::number_of;
 use self::request::{CatchUp, Request, RequestResult};
-use crate::session::sections::recorder::{Observed, Recorder, RunState, Step};
-use crate::session::sections::{ring, versions, writes};
+use super::{ring, versions};
+use crate::cluster::recorder::{Observed, Recorder, RunState, Step};
+use crate::families::recorders::writes;
 use crate::view::ProtocolSection;
 
 /// How many of the latest finished requests are kept. A run with no more than these is shown whole.
@@ -139,7 +140,7 @@ impl Recorder<Node> for QuorumLog {
         let mut nodes = state
             .scenario
             .node_ids()
-            .filter_map(state.process)
+            .filter_map(|node| state.process(node))
             .peekable();
         let Some(&first) = nodes.peek() else {
             return Vec::new();

@@ -14,8 +14,8 @@ use super::super::{REPLICA_COLUMNS_MAX, columns};
 use super::cells::{operation_text, replica_cell, result_cell};
 use super::request::Request;
 use super::{QuorumLog, RECENT_MAX, State};
+use crate::families::recorders::words::{self, VALUE_CHARS_MAX};
 use crate::report::text::plural;
-use crate::session::sections::words::{self, VALUE_CHARS_MAX};
 use crate::view::{
     ColumnStyle, ProtocolSection, SectionKind, TableCell, TableColumn, TableRow, TableView, Tone,
 };

@@ -3,13 +3,12 @@
 //! The trace says that a message was sent, but not what it contained. A recorder sees each step's messages and notes with their contents,
 //! keeps what its sections need, and is copied with every checkpoint. It changes nothing, so digests do not depend on it.
 
-use bytes::Bytes;
-use seedbed_protocols::inspect::StoredValue;
-use seedbed_sim::{DropReason, EventId, Instant, NodeId, Process};
+use seedbed_sim::{DropReason, EventId, Instant, NodeId, NodeState, Process, World};
 
+use super::Cluster;
 use crate::file::model::Scenario;
 use crate::history::History;
-use crate::view::{HighlightView, ProtocolSection};
+use crate::view::ProtocolSection;
 
 /// Builds a family's sections from the events of a run. Not a stable interface.
 pub trait Recorder<P: Process>: Send + Sync {
@@ -58,7 +57,15 @@ pub(crate) enum Observed<P: Process> {
     },
 }
 
-/// A run at one moment.
+/// The parts of a run that a recorder needs and that a cluster does not hold.
+#[derive(Clone, Copy)]
+pub(crate) struct RunContext<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) names: &'a [String],
+    pub(crate) history: &'a History,
+}
+
+/// The state of a run at one moment, as a recorder sees it.
 pub struct RunState<'a, P: Process> {
     pub(crate) now: Instant,
     pub(crate) scenario: &'a Scenario,
@@ -66,18 +73,23 @@ pub struct RunState<'a, P: Process> {
     pub(crate) config: &'a P::Config,
     pub(crate) names: &'a [String],
     pub(crate) history: &'a History,
-    /// A node, unless it is down.
-    pub(crate) process: &'a dyn Fn(NodeId) -> Option<&'a P>,
-    pub(crate) is_paused: &'a dyn Fn(NodeId) -> bool,
-    /// Whether the link from one node to another is cut.
-    pub(crate) is_cut: &'a dyn Fn(NodeId, NodeId) -> bool,
-    pub(crate) values: &'a ReadValues<'a>,
+    pub(crate) cluster: &'a dyn Cluster,
+    world: &'a World<P>,
 }
 
-/// Reads keys from a copy of a replica; `None` if it is down or its disk fails.
-pub(crate) type ReadValues<'a> = dyn Fn(NodeId, &[Bytes]) -> Option<Vec<StoredValue>> + 'a;
-
 impl<'a, P: Process> RunState<'a, P> {
+    pub(super) fn new(run: RunContext<'a>, cluster: &'a dyn Cluster, world: &'a World<P>) -> Self {
+        Self {
+            now: world.now(),
+            scenario: run.scenario,
+            config: &world.node_spec(NodeId(0)).config,
+            names: run.names,
+            history: run.history,
+            cluster,
+            world,
+        }
+    }
+
     pub(crate) fn name(&self, node: NodeId) -> &'a str {
         &self.names[node.index()]
     }
@@ -85,28 +97,19 @@ impl<'a, P: Process> RunState<'a, P> {
     pub(crate) fn replicas(&self) -> impl Iterator<Item = NodeId> + use<P> {
         (0..self.scenario.replicas.len() as u32).map(NodeId)
     }
-}
 
-/// A recorder, and the highlights that it has found.
-pub(in crate::session) struct Recording<P: Process> {
-    pub(in crate::session) recorder: Box<dyn Recorder<P>>,
-    pub(in crate::session) highlights: imbl::Vector<std::sync::Arc<HighlightView>>,
-}
-
-impl<P: Process> Recording<P> {
-    pub(in crate::session) fn new(recorder: Box<dyn Recorder<P>>) -> Self {
-        Self {
-            recorder,
-            highlights: imbl::Vector::new(),
-        }
+    /// Returns a node's process, unless the node is down.
+    pub(crate) fn process(&self, node: NodeId) -> Option<&'a P> {
+        self.world.process(node)
     }
-}
 
-impl<P: Process> Clone for Recording<P> {
-    fn clone(&self) -> Self {
-        Self {
-            recorder: self.recorder.fork(),
-            highlights: self.highlights.clone(),
-        }
+    pub(crate) fn is_paused(&self, node: NodeId) -> bool {
+        self.world.node_state(node) == NodeState::Paused
+    }
+
+    /// Whether a fault cuts the link from one node to another.
+    pub(crate) fn is_cut(&self, from: NodeId, to: NodeId) -> bool {
+        let mut faults = self.world.faults().iter();
+        faults.any(|it| it.fault.cuts(from, to).is_some())
     }
 }

@@ -3,12 +3,9 @@
 use bytes::Bytes;
 use seedbed_protocols::inspect::{Inspect, LogStatus};
 use seedbed_protocols::kv;
-use seedbed_sim::{
-    DiskConfig, DiskTimes, NodeId, NodeSpec, Process, Seed, SimDisk, Span, TraceLevel, World,
-    WorldSpec,
-};
+use seedbed_sim::{DiskConfig, DiskTimes, NodeId, NodeSpec, Process, SimDisk, Span};
 
-use super::sections::recorder::Recorder;
+use super::recorder::Recorder;
 use crate::file::model::Scenario;
 
 /// A protocol that sessions can run: a replicated key-value store whose clients are processes, and which lets itself
@@ -47,6 +44,21 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
         Self::acknowledges(scenario, names)
     }
 
+    /// Returns the replicas that must hold `key` at the time `at` since the start, if each key has
+    /// its own replicas. [`Span::MAX`] stands for the end of the run. The default, `None`, means
+    /// that all replicas of the key's partition hold it.
+    ///
+    /// `config` is the first replica's current configuration. `node` returns a running node; it
+    /// returns `None` for a node that is down, and on hosts other than the world.
+    fn replicas_of<'a>(
+        _config: &Self::Config,
+        _node: &dyn Fn(NodeId) -> Option<&'a Self>,
+        _key: &str,
+        _at: Span,
+    ) -> Option<Vec<NodeId>> {
+        None
+    }
+
     /// The write with which the `liveness` check tests that the cluster answers again. The check then
     /// reads the key of this write. `key` is a key that no other client uses.
     fn liveness_write(key: Bytes) -> kv::Operation {
@@ -72,34 +84,23 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
     fn tell(note: &Self::Note, names: &[String]) -> String;
 }
 
-/// The world of a scenario.
-pub(super) fn build_world<P: Hosted>(
-    scenario: &Scenario,
-    seed: Seed,
-    trace: TraceLevel,
-    planted: P::Planted,
-) -> World<P> {
-    let spec = WorldSpec {
-        nodes: node_specs(scenario, planted),
-        network: scenario.network.clone(),
-        trace,
-    };
-    let mut world = World::new(seed, spec);
-    world.schedule(&scenario.messages);
-    for (node, times) in disk_times(scenario) {
-        world.set_disk_times(node, times.clone());
-    }
-    world
+/// Returns, for each node, whether two scenarios are known to give it the same configuration.
+pub(super) fn same_configs<P: Hosted>(old: &Scenario, new: &Scenario) -> Vec<bool> {
+    let [old, new] = [old, new].map(|scenario| P::configs(scenario, P::Planted::default()));
+    old.iter()
+        .zip(&new)
+        .map(|(old, new)| P::is_same_config(old, new))
+        .collect()
 }
 
 /// The replicas whose disks take what is drawn.
-pub(super) fn disk_times(scenario: &Scenario) -> impl Iterator<Item = (NodeId, &DiskTimes)> {
+pub(crate) fn disk_times(scenario: &Scenario) -> impl Iterator<Item = (NodeId, &DiskTimes)> {
     let times = scenario.replicas.iter().map(|it| &it.disk_times);
     scenario.node_ids().zip(times).filter(|(_, it)| it.vary())
 }
 
 /// The nodes of a scenario, in the order of their ids.
-pub(super) fn node_specs<P: Hosted>(scenario: &Scenario, planted: P::Planted) -> Vec<NodeSpec<P>> {
+pub(crate) fn node_specs<P: Hosted>(scenario: &Scenario, planted: P::Planted) -> Vec<NodeSpec<P>> {
     let configs = P::configs(scenario, planted);
     assert_eq!(
         configs.len(),

@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, VecDeque};
 
 use seedbed_protocols::inspect::{Following, Inspect};
-use seedbed_sim::{ActiveFault, Instant, LinkState, NodeId, Span};
+use seedbed_sim::{ActiveFault, Instant, NodeId, Span};
 
 use super::causality::CausalIndex;
 use super::core::Core;
 use super::plan::Plan;
-use super::protocol::Hosted;
+use crate::cluster::Cluster;
 use crate::file::model::{Load, Scenario};
 use crate::history::History;
 use crate::view::{ClusterView, Flow, LinkView, MemberView, PoolView};
@@ -25,20 +25,18 @@ struct Source<'a> {
     index: &'a CausalIndex,
     history: &'a History,
     faults: &'a [ActiveFault],
-    process: &'a dyn Fn(NodeId) -> Option<&'a dyn Inspect>,
-    link: &'a dyn Fn(NodeId, NodeId) -> LinkState,
+    cluster: &'a dyn Cluster,
 }
 
-pub(super) fn view<P: Hosted>(plan: &Plan, core: &Core<P>) -> ClusterView {
-    let world = &core.world;
+pub(super) fn view(plan: &Plan, core: &Core) -> ClusterView {
+    let cluster = &*core.cluster;
     Source {
         plan,
-        now: world.now(),
+        now: cluster.now(),
         index: &core.causal_index,
         history: &core.lifecycle.history,
-        faults: world.faults(),
-        process: &|id| world.process(id).map(|it| it as &dyn Inspect),
-        link: &|from, to| world.link_state(from, to),
+        faults: cluster.faults(),
+        cluster,
     }
     .view()
 }
@@ -52,7 +50,9 @@ impl Source<'_> {
         let member = |id: NodeId| MemberView {
             parent: parents[id.index()],
             epoch: self.following(id).and_then(|it| it.epoch),
-            position: (self.process)(id)
+            position: self
+                .cluster
+                .process(id)
                 .and_then(Inspect::positions)
                 .map(|it| it.applied),
         };
@@ -88,7 +88,7 @@ impl Source<'_> {
     }
 
     fn following(&self, id: NodeId) -> Option<Following> {
-        (self.process)(id)?.following()
+        self.cluster.process(id)?.following()
     }
 
     fn replication_links(&self) -> Vec<(NodeId, NodeId)> {
@@ -154,7 +154,10 @@ impl Source<'_> {
     }
 
     fn link_view(&self, from: NodeId, to: NodeId, flow: Flow) -> LinkView {
-        let (there, back) = ((self.link)(from, to), (self.link)(to, from));
+        let (there, back) = (
+            self.cluster.link_state(from, to),
+            self.cluster.link_state(to, from),
+        );
         LinkView {
             from,
             to,

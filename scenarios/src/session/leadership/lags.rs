@@ -9,7 +9,7 @@ use super::lag::{Lag, LagLog};
 
 /// The positions of all replicas, over time, by partition.
 #[derive(Clone, Debug)]
-pub(super) struct Lags {
+pub(in crate::session) struct Lags {
     partitions: Vec<LagLog>,
     /// By replica: its partition, and its number there.
     places: Arc<[(usize, usize)]>,
@@ -17,7 +17,7 @@ pub(super) struct Lags {
 
 impl Lags {
     /// Of these partitions, which have each replica once.
-    pub(super) fn new(partitions: &[Vec<NodeId>]) -> Self {
+    pub(in crate::session) fn new(partitions: &[Vec<NodeId>]) -> Self {
         let mut places = vec![(0, 0); partitions.iter().map(Vec::len).sum()];
         for (partition, replicas) in partitions.iter().enumerate() {
             for (number, id) in replicas.iter().enumerate() {
@@ -34,7 +34,7 @@ impl Lags {
     }
 
     /// A replica may have moved, and has appended so many bytes to its log since it started.
-    pub(super) fn observe(
+    pub(in crate::session) fn observe(
         &mut self,
         replica: usize,
         at: Instant,
@@ -46,24 +46,29 @@ impl Lags {
     }
 
     /// A replica leads its partition in this epoch.
-    pub(super) fn observe_leader(&mut self, replica: usize, epoch: u64) {
+    pub(in crate::session) fn observe_leader(&mut self, replica: usize, epoch: u64) {
         let (partition, number) = self.places[replica];
         self.partitions[partition].observe_leader(number, epoch);
     }
 
     /// The partition that a replica belongs to, by its number.
-    pub(super) fn partition(&self, replica: usize) -> usize {
+    pub(in crate::session) fn partition(&self, replica: usize) -> usize {
         self.places[replica].0
     }
 
     /// How far a replica is behind at `at`; `None` while it is down.
-    pub(super) fn at(&self, replica: usize, at: Instant) -> Option<Lag> {
+    pub(in crate::session) fn at(&self, replica: usize, at: Instant) -> Option<Lag> {
         let (partition, number) = self.places[replica];
         self.partitions[partition].at(number, at)
     }
 
     /// The furthest that a replica was behind from `from` to `to`; `None` when it was down all the time.
-    pub(super) fn worst(&self, replica: usize, from: Instant, to: Instant) -> Option<Lag> {
+    pub(in crate::session) fn worst(
+        &self,
+        replica: usize,
+        from: Instant,
+        to: Instant,
+    ) -> Option<Lag> {
         let (partition, number) = self.places[replica];
         self.partitions[partition].worst(number, from, to)
     }

@@ -23,13 +23,13 @@ struct End {
 
 /// How far one replica was behind.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub(super) struct Lag {
+pub(in crate::session) struct Lag {
     /// Entries that it lacked.
-    pub(super) entries: u64,
+    pub(in crate::session) entries: u64,
     /// Their bytes.
-    pub(super) bytes: u64,
+    pub(in crate::session) bytes: u64,
     /// How long the oldest of them had been in the log.
-    pub(super) time: Span,
+    pub(in crate::session) time: Span,
 }
 
 impl Lag {

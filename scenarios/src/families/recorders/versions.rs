@@ -5,9 +5,9 @@ use seedbed_protocols::inspect::StoredValue;
 use seedbed_protocols::kv::Content;
 use seedbed_sim::{NodeId, Process};
 
-use super::recorder::RunState;
 use super::words;
 use super::writes::{RECENT_EVENTS, WRITES_MAX, Write, bare_graph};
+use crate::cluster::recorder::RunState;
 use crate::history::History;
 use crate::report::text::plural;
 use crate::view::{
@@ -25,7 +25,7 @@ const VALUE_CHARS_MAX: usize = 300;
 const REPEATED_CHARS_MAX: usize = 24;
 
 /// The table of keys by replicas and, if the selected key has several `writes`, their graph.
-pub(crate) fn sections<P: Process>(
+pub(super) fn sections<P: Process>(
     state: &RunState<'_, P>,
     key: &str,
     writes: &[Write],
@@ -43,8 +43,8 @@ pub(crate) fn sections<P: Process>(
     let read = |it: &NodeId| Holdings {
         replica: *it,
         name: state.name(*it),
-        is_up: (state.process)(*it).is_some(),
-        values: (state.values)(*it, &keys),
+        is_up: state.process(*it).is_some(),
+        values: state.cluster.read_values(*it, &keys),
     };
     let holdings: Vec<Holdings<'_>> = replicas.iter().map(read).collect();
     let Some(selected) = keys.first() else {
@@ -71,7 +71,7 @@ struct Holdings<'a> {
 /// The selected key, then those that were used last.
 fn recent_keys(history: &History, selected: &str) -> Vec<Bytes> {
     let recent = history.operations().rev().take(RECENT_EVENTS as usize / 2);
-    let recent = recent.map(crate::session::evidence::stored_key);
+    let recent = recent.map(crate::cluster::values::stored_key);
     let mut keys: Vec<Bytes> = Vec::new();
     for key in (!selected.is_empty())
         .then(|| selected.into())

@@ -1,93 +1,30 @@
 //! The replicated logs beside each other, for those who look at them: how far they agree, and where they part.
 
 use std::collections::BTreeSet;
-use std::sync::Arc;
 
 use seedbed_protocols::inspect::{LogStatus, ParkedWrite, Role, Stretch};
-use seedbed_sim::{Disk, Instant, NodeId, NodeState};
+use seedbed_sim::{Disk, NodeId, NodeState};
 
-use super::core::Core;
-use super::plan::Plan;
-use super::protocol::Hosted;
-use super::view_cache::{DiskVersion, ViewCache};
-use crate::failovers::{self, Failover, Parked, Reign};
 use crate::history::without_padding;
 use crate::report::roles::{NamedRole, label_in_role};
+use crate::session::core::Core;
+use crate::session::plan::Plan;
+use crate::session::view_cache::{DiskVersion, ViewCache};
 use crate::view::{
-    BarsView, FactView, MarkView, PartKind, PartView, PlacesView, ReignView, RowView, SectionView,
+    BarsView, FactView, MarkView, PartKind, PartView, PlacesView, RowView, SectionView,
 };
-
-/// What each change of leader cost, by partition.
-pub(super) fn failovers<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<Failover> {
-    let of_each = plan.groups.iter().zip(&core.reigns);
-    let told = of_each.flat_map(|(group, reigns)| {
-        let parked = match reigns.all() {
-            // Nobody has followed another leader.
-            [] | [_] => Vec::new(),
-            _ => group
-                .iter()
-                .flat_map(|id| parked(plan, core, *id))
-                .collect(),
-        };
-        failovers::failovers(&core.lifecycle.history, reigns.all(), &parked)
-    });
-    told.collect()
-}
-
-/// What a replica has cut off its log and kept.
-fn parked<P: Hosted>(plan: &Plan, core: &Core<P>, id: NodeId) -> Vec<Parked> {
-    let writes = log_of(core, id).map_or(Vec::new(), |log| log.parked);
-    let name: Arc<str> = Arc::clone(&plan.shared_names[id.index()]);
-    let parked = writes.iter().map(|it| Parked {
-        at: Arc::clone(&name),
-        epoch: it.epoch,
-        index: it.index,
-    });
-    parked.collect()
-}
-
-/// What a replica's log is made of; of one that is down, as its disk has it.
-fn log_of<P: Hosted>(core: &Core<P>, id: NodeId) -> Option<LogStatus> {
-    match core.world.process(id) {
-        Some(process) => process.log(),
-        None => P::log_on_disk(&mut core.world.disk(id).clone()),
-    }
-}
-
-/// Who led when, by partition.
-pub(super) fn reigns<P: Hosted>(plan: &Plan, core: &Core<P>) -> Vec<ReignView> {
-    let of_each = core.reigns.iter();
-    of_each
-        .flat_map(|reigns| reigns.all().iter().map(|it| reign(plan, it, reigns.all())))
-        .collect()
-}
-
-fn reign(plan: &Plan, reign: &Reign, all: &[Reign]) -> ReignView {
-    let node = plan.names.iter().position(|name| **name == *reign.leader);
-    let later = all.iter().filter(|other| other.epoch > reign.epoch);
-    // It may have begun after the other did.
-    let deposed_at = later.map(|other| other.from.max(reign.from)).min();
-    ReignView {
-        node: NodeId(node.expect("a node leads") as u32),
-        name: reign.leader.to_string(),
-        epoch: reign.epoch,
-        from: reign.from,
-        to: reign.to,
-        deposed_at: deposed_at.filter(|at| *at < reign.to.unwrap_or(Instant::NEVER)),
-    }
-}
 
 /// The logs of all replicas beside each other, of those that are down as their disks have it: an entry a box, with its epoch.
 /// Two entries of one place and one epoch are the same entry, since an epoch has one leader and a leader writes a place once. So
 /// epochs are all that there is to compare. Each partition has logs of its own. `None` where no replica has a log to look at.
-pub(super) fn section<P: Hosted>(
+pub(in crate::session) fn section(
     plan: &Plan,
-    core: &Core<P>,
+    core: &Core,
     cache: &mut ViewCache,
 ) -> Option<SectionView> {
     let mut parts_after = None;
     let mut all: Vec<ReplicaLog> = Vec::new();
-    for (group, reigns) in plan.groups.iter().zip(&core.reigns) {
+    for (group, reigns) in plan.groups.iter().zip(&core.leadership.reigns) {
         let logs = group
             .iter()
             .filter_map(|id| replica_log(plan, core, *id, cache));
@@ -117,13 +54,8 @@ struct ReplicaLog {
     astray: Vec<Stretch>,
 }
 
-fn replica_log<P: Hosted>(
-    plan: &Plan,
-    core: &Core<P>,
-    id: NodeId,
-    cache: &mut ViewCache,
-) -> Option<ReplicaLog> {
-    let status = if core.world.node_state(id) == NodeState::Down {
+fn replica_log(plan: &Plan, core: &Core, id: NodeId, cache: &mut ViewCache) -> Option<ReplicaLog> {
+    let status = if core.cluster.node_state(id) == NodeState::Down {
         let begun = core
             .lifecycle
             .faults
@@ -131,18 +63,21 @@ fn replica_log<P: Hosted>(
             .filter(|entry| entry.id.is_some());
         let version = DiskVersion {
             node: id,
-            incarnation: core.world.incarnation(id).0,
-            written_bytes: core.world.disk(id).counters().written_bytes,
+            incarnation: core.cluster.incarnation(id).0,
+            written_bytes: core.cluster.disk(id).counters().written_bytes,
             fault_changes: begun.map(|entry| if entry.active { 1 } else { 2 }).sum(),
         };
-        cache.disk_log(version, &|| log_of(core, id))?
+        cache.disk_log(version, &|| core.cluster.log_status(id))?
     } else {
-        log_of(core, id)?
+        core.cluster.log_status(id)?
     };
     Some(ReplicaLog {
         node: id,
         name: plan.names[id.index()].clone(),
-        role: core.world.process(id).map(|process| process.status().role),
+        role: core
+            .cluster
+            .process(id)
+            .map(|process| process.status().role),
         status,
         leader: String::new(),
         astray: Vec::new(),

@@ -2,8 +2,8 @@
 
 use seedbed_sim::{NodeId, Process};
 
-use super::recorder::RunState;
 use super::words;
+use crate::cluster::recorder::RunState;
 use crate::view::{BarsView, MarkView, PartKind, PartView, RowView, SectionView};
 
 const KINDS: [(PartKind, &str); 2] = [
@@ -13,7 +13,7 @@ const KINDS: [(PartKind, &str); 2] = [
 
 /// The ring, sampled in the middle of each thousandth, so that every thousandth has exactly the replicas of one position. `key` is the
 /// selected key with its position.
-pub(crate) fn chart<'a, P: Process>(
+pub(super) fn chart<'a, P: Process>(
     state: &RunState<'_, P>,
     key: Option<(&str, u64)>,
     replicas_at: &dyn Fn(u64) -> Vec<&'a [NodeId]>,
@@ -47,7 +47,7 @@ pub(crate) fn chart<'a, P: Process>(
             0 => "not on the ring".to_owned(),
             thousandths => format!("{}% of keys", (thousandths + 5) / 10),
         };
-        let down = if (state.process)(replica).is_none() {
+        let down = if state.process(replica).is_none() {
             ", down"
         } else {
             ""

@@ -1,0 +1,201 @@
+//! A running cluster of any protocol, behind one object-safe trait.
+//!
+//! ```text
+//!   session ──► dyn Cluster ──► WorldCluster<P> ──► World<P> ──► nodes of a Hosted protocol
+//!           ◄── StepLog ◄────── requests, recorder
+//! ```
+//!
+//! This module is the only code that is compiled once per protocol. Sessions, reports, shrinking
+//! and the lab use [`Cluster`], so they are compiled once. The event loop stays generic and boxes
+//! nothing.
+//!
+//! The trait uses the history's terms. An operation is a [`Call`], which may be a transaction on
+//! several keys, and its result is a [`Response`]. [`requests`] translates both to and from the
+//! messages of a protocol's clients.
+
+mod hosted;
+pub(crate) mod recorder;
+pub(crate) mod requests;
+mod step_log;
+pub(crate) mod values;
+mod world;
+
+use std::any::Any;
+
+use bytes::Bytes;
+use seedbed_protocols::inspect::{Inspect, LogStatus, StoredValue};
+use seedbed_sim::{
+    ActiveFault, ChunkedVec, Clocks, EventId, Fault, FaultError, FaultId, Incarnation, Instant,
+    Kind, LinkState, MessageAction, MessageSent, NodeId, NodeState, PathKey, RequestId, Seed, Sent,
+    SimDisk, Span, Trace, TraceLevel,
+};
+
+pub use self::hosted::Hosted;
+pub(crate) use self::hosted::{disk_times, node_specs};
+use self::recorder::RunContext;
+pub(crate) use self::requests::{Answer, Call, Invoked, Response};
+pub(crate) use self::step_log::{Details, StepLog};
+use crate::file::model::Scenario;
+use crate::view::ProtocolSection;
+
+/// The nodes, network and disks of one run. Methods that cause events report them in a [`StepLog`].
+///
+/// A method without documentation is the method of [`World`](seedbed_sim::World) with that name.
+pub(crate) trait Cluster: Send + Sync {
+    /// Returns an independent copy.
+    fn fork(&self) -> Box<dyn Cluster>;
+
+    // Stepping.
+
+    fn step(&mut self, until: Instant, log: &mut StepLog) -> bool;
+    fn run_until(&mut self, until: Instant, log: &mut StepLog);
+    fn advance_to(&mut self, until: Instant);
+    fn now(&self) -> Instant;
+    fn next_event_at(&self) -> Option<Instant>;
+    fn time_stands_still(&self) -> bool;
+
+    // Invoking operations.
+
+    /// Gives an operation to a client. Exactly one [`Answer`] follows.
+    fn invoke(&mut self, call: &Call<'_>, log: &mut StepLog) -> Invoked;
+    /// Gives a client the protocol's own test of liveness, on a key that no other client uses.
+    fn probe(&mut self, probe: ProbeCall, log: &mut StepLog) -> RequestId;
+
+    // Injecting faults.
+
+    /// Starts a fault. With `keep_draws`, it does not shift the random choices of later faults.
+    fn inject(
+        &mut self,
+        fault: Fault,
+        keep_draws: bool,
+        log: &mut StepLog,
+    ) -> Result<FaultId, FaultError>;
+    fn lift(&mut self, fault: FaultId, log: &mut StepLog) -> Result<(), FaultError>;
+    fn intercept(&mut self, message: &InFlightMessage, action: MessageAction, log: &mut StepLog);
+    fn annotate(&mut self, node: NodeId, kind: Kind, log: &mut StepLog) -> EventId;
+
+    // Reconfiguring.
+
+    /// Applies the network of `new` at once. Each node reads its new configuration when it boots.
+    fn reconfigure(&mut self, old: &Scenario, new: &Scenario);
+    fn restart_process(&mut self, node: NodeId, cause: EventId, log: &mut StepLog);
+
+    // Inspecting.
+
+    fn trace(&self) -> &Trace;
+    fn faults(&self) -> &[ActiveFault];
+    fn link_state(&self, from: NodeId, to: NodeId) -> LinkState;
+    fn messages(&self) -> Option<&ChunkedVec<MessageSent>>;
+    fn arrivals(&self) -> Vec<(EventId, Instant)>;
+    fn soonest_in_flight(&self, limit: usize) -> Vec<InFlightMessage>;
+    fn node_state(&self, node: NodeId) -> NodeState;
+    fn halt_reason(&self, node: NodeId) -> Option<&str>;
+    fn incarnation(&self, node: NodeId) -> Incarnation;
+    fn queued(&self, node: NodeId) -> usize;
+    fn clocks(&self, node: NodeId) -> Clocks;
+    fn sent(&self, node: NodeId) -> Sent;
+    fn disk(&self, node: NodeId) -> &SimDisk;
+    fn process(&self, node: NodeId) -> Option<&dyn Inspect>;
+    /// Reads all of a replica's data in place. Reading changes caches, so call this on a fork.
+    fn read_contents(&mut self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>>;
+    /// Copies a running node and its disk, so that reading them does not affect the run.
+    fn copy_node(&self, node: NodeId) -> Option<(Box<dyn Inspect>, SimDisk)>;
+    /// Describes a replica's log. The log of a replica that is down is read from its disk.
+    fn log_status(&self, node: NodeId) -> Option<LogStatus>;
+    /// See [`Hosted::replicas_of`].
+    fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>>;
+    /// Describes when a write is acknowledged, at the replica `node` or else in general.
+    fn acknowledges(&self, scenario: &Scenario, node: Option<NodeId>, names: &[String]) -> String;
+
+    // Recording sections.
+
+    /// Whether the protocol has a [recorder] that is not running.
+    fn can_start_recorder(&self) -> bool;
+    /// Starts the protocol's recorder, if it has one. Call this before the first step.
+    fn start_recorder(&mut self);
+    /// Discards the recorder.
+    fn stop_recorder(&mut self);
+    /// Passes the last step, which involved `nodes`, to the recorder. Returns its highlights.
+    fn record(&mut self, run: RunContext<'_>, nodes: &[NodeId]) -> Vec<(&'static str, String)>;
+    /// Returns the recorder's sections, with `key` as the selected key.
+    fn recorded_sections(&self, run: RunContext<'_>, key: &str) -> Vec<ProtocolSection>;
+}
+
+impl dyn Cluster + '_ {
+    /// Whether each key has its own set of replicas.
+    pub(crate) fn places_keys(&self) -> bool {
+        self.replicas_of("", Span::ZERO).is_some()
+    }
+
+    /// Reads keys from a copy of a replica. Returns `None` if it is down or its disk fails.
+    pub(crate) fn read_values(&self, node: NodeId, keys: &[Bytes]) -> Option<Vec<StoredValue>> {
+        let (mut process, mut disk) = self.copy_node(node)?;
+        keys.iter()
+            .map(|key| process.value(&mut disk, key))
+            .collect()
+    }
+}
+
+impl Clone for Box<dyn Cluster> {
+    fn clone(&self) -> Self {
+        self.fork()
+    }
+}
+
+/// A request that tests whether a cluster responds again.
+pub(crate) struct ProbeCall {
+    pub(crate) client: NodeId,
+    pub(crate) key: Bytes,
+    pub(crate) access: ProbeAccess,
+    pub(crate) path: PathKey,
+}
+
+/// The two phases of a test of liveness.
+#[derive(Clone, Copy)]
+pub(crate) enum ProbeAccess {
+    /// Perform [`Hosted::liveness_write`].
+    Write,
+    /// Read the key that the write changed.
+    Read,
+}
+
+/// A message that has been sent and has not arrived, without its contents.
+#[derive(Clone, Copy)]
+pub(crate) struct InFlightMessage {
+    pub(crate) from: NodeId,
+    pub(crate) to: NodeId,
+    pub(crate) kind: Kind,
+    pub(crate) left_at: Instant,
+    /// [`Instant::NEVER`] while a partition holds the message.
+    pub(crate) arrives_at: Instant,
+    pub(crate) sent_by: EventId,
+}
+
+/// The inputs from which a cluster is built.
+pub(crate) struct ClusterSpec<'a> {
+    pub(crate) scenario: &'a Scenario,
+    pub(crate) seed: Seed,
+    pub(crate) trace: TraceLevel,
+    /// Whether to log the fate of each message.
+    pub(crate) logs_messages: bool,
+    /// A value of the protocol's `Planted` type. A value of any other type has no effect.
+    pub(crate) planted: &'a dyn Any,
+}
+
+/// The functions that depend on a protocol's node type and need no running cluster.
+#[derive(Clone, Copy)]
+pub(crate) struct NodeType {
+    /// Builds a cluster whose nodes have not booted yet.
+    pub(crate) start: fn(&ClusterSpec<'_>) -> Box<dyn Cluster>,
+    /// Returns, for each node, whether two scenarios are known to give it the same configuration.
+    pub(crate) same_configs: fn(&Scenario, &Scenario) -> Vec<bool>,
+}
+
+impl NodeType {
+    pub(crate) const fn of<P: Hosted>() -> Self {
+        Self {
+            start: world::start::<P>,
+            same_configs: hosted::same_configs::<P>,
+        }
+    }
+}

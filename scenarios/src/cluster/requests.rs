@@ -1,0 +1,196 @@
+//! Translates a history's operations to the requests of [`kv`], and the replies back.
+//!
+//! Every host uses this translation, so a protocol's clients get the same requests on all of them.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use imbl::OrdMap;
+use seedbed_protocols::kv::{self, CausalContext};
+use seedbed_sim::{EventId, Instant, NodeId, Outcome, PathKey, RequestId, Span};
+
+use super::values::ReadValues;
+use crate::history::{Function, Value};
+
+/// An operation that a client is asked to perform.
+pub(crate) struct Call<'a> {
+    pub(crate) client: NodeId,
+    /// The key. For a transaction, this is the first key or table that it accesses.
+    pub(crate) key: &'a Arc<str>,
+    pub(crate) function: &'a Function,
+    /// The replica to ask, overriding the client's routing.
+    pub(crate) replica: Option<NodeId>,
+    /// The consistency level, overriding the cluster's.
+    pub(crate) level: Option<kv::Level>,
+    /// How long a read keeps its replica busy; zero for an ordinary read.
+    pub(crate) takes: Span,
+    /// The key from which the random fates of the request's messages are derived.
+    pub(crate) path: PathKey,
+}
+
+/// The receipt for a [`Call`].
+#[derive(Clone, Copy)]
+pub(crate) struct Invoked {
+    pub(crate) request: RequestId,
+    pub(crate) at: Instant,
+    /// The event that records the invocation.
+    pub(crate) by: EventId,
+}
+
+/// The outcome of a [`Call`].
+pub(crate) struct Answer {
+    pub(crate) request: RequestId,
+    pub(crate) outcome: Outcome<Response>,
+    pub(crate) at: Instant,
+    /// The event that records the reply.
+    pub(crate) by: EventId,
+}
+
+/// The result of a successful operation.
+pub(crate) struct Response {
+    /// The value that the history records as the result, if there is one.
+    pub(crate) value: Option<Value>,
+    /// The replica that responded.
+    pub(crate) replica: NodeId,
+    /// See [`kv::Reply::position`].
+    pub(crate) position: u64,
+}
+
+/// The state that the translation keeps between a request and its reply.
+#[derive(Clone, Debug, Default)]
+pub(crate) struct Requests {
+    open: Vec<OpenRequest>,
+    /// The latest causal context of each client and key.
+    contexts: OrdMap<(NodeId, Arc<str>), CausalContext>,
+    read_values: ReadValues,
+}
+
+#[derive(Clone, Debug)]
+struct OpenRequest {
+    id: RequestId,
+    client: NodeId,
+    key: Arc<str>,
+    result: ResultSource,
+}
+
+/// The part of a reply that becomes the operation's result.
+#[derive(Clone, Copy, Debug)]
+enum ResultSource {
+    Nothing,
+    Value,
+    Position,
+}
+
+impl Requests {
+    /// Builds the request for a call, with the causal context of the client's last reply.
+    pub(crate) fn encode(&self, call: &Call<'_>) -> kv::Request {
+        let context = if self.contexts.is_empty() {
+            None
+        } else {
+            self.contexts.get(&(call.client, Arc::clone(call.key)))
+        };
+        kv::Request {
+            operation: operation(call.key, call.function, call.takes),
+            at: call.replica,
+            context: context.cloned().unwrap_or_default(),
+            level: call.level,
+        }
+    }
+
+    /// Remembers a call under the ID that its host gave the request.
+    pub(crate) fn register(&mut self, id: RequestId, call: &Call<'_>) {
+        self.open.push(OpenRequest {
+            id,
+            client: call.client,
+            key: Arc::clone(call.key),
+            result: match call.function {
+                Function::Read | Function::Execute(_) => ResultSource::Value,
+                // The assigned number is the position of the write in the log.
+                Function::Create(_) => ResultSource::Position,
+                _ => ResultSource::Nothing,
+            },
+        });
+    }
+
+    /// Translates a reply. The reply to an unregistered request, such as a probe, has no value.
+    pub(crate) fn decode(
+        &mut self,
+        request: RequestId,
+        outcome: Outcome<kv::Reply>,
+        at: Instant,
+        by: EventId,
+    ) -> Answer {
+        let index = self.open.iter().position(|it| it.id == request);
+        let open = index.map(|index| self.open.swap_remove(index));
+        let outcome = match outcome {
+            Outcome::Ok(reply) => Outcome::Ok(Response {
+                replica: reply.by,
+                position: reply.position,
+                value: open.and_then(|open| self.result(open, reply)),
+            }),
+            Outcome::Fail(reason) => Outcome::Fail(reason),
+            Outcome::Info(reason) => Outcome::Info(reason),
+        };
+        Answer {
+            request,
+            outcome,
+            at,
+            by,
+        }
+    }
+
+    fn result(&mut self, open: OpenRequest, reply: kv::Reply) -> Option<Value> {
+        let value = match open.result {
+            ResultSource::Nothing => None,
+            ResultSource::Value => reply
+                .value
+                .map(|bytes| self.read_values.decode(&open.key, &bytes)),
+            ResultSource::Position => i64::try_from(reply.position).ok().map(Value::Int),
+        };
+        if reply.context != CausalContext::default() {
+            self.contexts.insert((open.client, open.key), reply.context);
+        }
+        value
+    }
+}
+
+fn operation(key: &Arc<str>, function: &Function, takes: Span) -> kv::Operation {
+    let bytes = |value: &Value| Bytes::from(value.to_string());
+    let key = Bytes::copy_from_slice(key.as_bytes());
+    match function {
+        Function::Read if takes > Span::ZERO => kv::Operation::LongGet { key, takes },
+        Function::Read => kv::Operation::Get { key },
+        Function::Write(value) => kv::Operation::Put {
+            key,
+            value: bytes(value),
+        },
+        Function::Create(value) => kv::Operation::Create {
+            key,
+            value: bytes(value),
+        },
+        Function::Delete => kv::Operation::Delete { key },
+        Function::Execute(text) => kv::Operation::Execute {
+            table: key,
+            statements: bytes(text),
+        },
+        Function::Add(by) => kv::Operation::Increment { key, by: *by },
+        Function::Insert(element) => kv::Operation::Add {
+            key,
+            element: bytes(element),
+        },
+        Function::Remove(element) => kv::Operation::Remove {
+            key,
+            element: bytes(element),
+        },
+        Function::Append(element) => kv::Operation::Append {
+            key,
+            element: bytes(element),
+        },
+        Function::CompareAndSet { expected, new } => kv::Operation::CompareAndSet {
+            key,
+            expected: expected.as_ref().map(bytes),
+            new: bytes(new),
+        },
+        other => unreachable!("no workload asks for {}", other.name()),
+    }
+}

@@ -1,0 +1,84 @@
+//! The events of one step of a cluster, in a form that does not depend on the protocol.
+
+use seedbed_sim::lockstep::Heard;
+use seedbed_sim::{EventId, Instant, Kind, NodeId, Record, RecordKind, Span};
+
+use super::Answer;
+
+/// The events of a step. A session empties the log after each step and reuses its buffers.
+#[derive(Default)]
+pub(crate) struct StepLog {
+    /// The results of operations.
+    pub(crate) answers: Vec<Answer>,
+    /// The nodes at which an event occurred.
+    pub(crate) touched: Vec<NodeId>,
+    /// The first replica that a failure detector suspected, and the time.
+    pub(crate) suspected: Option<(NodeId, Instant)>,
+    /// Whether a node switched another off, or power returned.
+    pub(crate) has_switched: bool,
+    /// The notes that belong in the report's story.
+    pub(crate) milestones: Vec<(Instant, NodeId, Box<dyn NoteText>)>,
+    /// The nodes that stopped themselves.
+    pub(crate) halted: Vec<(Instant, NodeId)>,
+    /// Collected only in runs that keep the whole trace.
+    pub(crate) details: Option<Details>,
+    /// Every event of the step, if the caller supplied a list.
+    pub(crate) events: Option<Vec<Heard>>,
+}
+
+/// Facts that the records of a whole trace have no room for.
+#[derive(Default)]
+pub(crate) struct Details {
+    pub(crate) notes: Vec<(EventId, Box<dyn NoteText>)>,
+    /// The duration of each handler that took any time.
+    pub(crate) took: Vec<(EventId, Span)>,
+    /// The send event and the arrival time of each message that started to wait in an inbox.
+    pub(crate) waits: Vec<(EventId, Instant)>,
+    /// The send event and the final event of each message that was handled or lost.
+    pub(crate) out: Vec<(EventId, EventId)>,
+}
+
+/// A protocol's note. It becomes text only after the step, when the nodes' labels are up to date.
+pub(crate) trait NoteText: Send + Sync {
+    fn kind(&self) -> Kind;
+    /// See [`Hosted::tell`](super::Hosted::tell).
+    fn sentence(&self, names: &[String]) -> String;
+    /// See [`Hosted::milestone`](super::Hosted::milestone).
+    fn milestone(&self, name: &dyn Fn(NodeId) -> String) -> Option<String>;
+}
+
+impl StepLog {
+    /// Creates a log that also collects [`Details`] if `keeps_details` is set.
+    pub(crate) fn new(keeps_details: bool) -> Self {
+        Self {
+            details: keeps_details.then(Details::default),
+            ..Self::default()
+        }
+    }
+
+    #[inline]
+    pub(super) fn add_record(&mut self, event: EventId, record: &Record, kind: Kind) {
+        if self.touched.last() != Some(&record.node) {
+            self.touched.push(record.node);
+        }
+        if record.kind == RecordKind::Halt {
+            self.halted.push((record.at, record.node));
+        }
+        // The session already knows about the faults that it injected.
+        self.has_switched |= matches!(record.kind, RecordKind::Fault | RecordKind::Lift)
+            && record.cause != EventId::OUTSIDE;
+        if let Some(details) = &mut self.details
+            && matches!(record.kind, RecordKind::Deliver | RecordKind::Drop)
+        {
+            details.out.push((record.cause, event));
+        }
+        if let Some(events) = &mut self.events {
+            events.push(Heard {
+                event,
+                record: *record,
+                kind,
+                hash: 0,
+            });
+        }
+    }
+}

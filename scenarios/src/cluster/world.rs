@@ -1,0 +1,377 @@
+//! The one implementation of [`Cluster`]: a [`World`] of a protocol's nodes.
+
+use bytes::Bytes;
+use seedbed_protocols::inspect::{Inspect, LogStatus};
+use seedbed_protocols::kv;
+use seedbed_sim::{
+    ActiveFault, ChunkedVec, Clocks, Datum, DropReason, EventId, Fault, FaultError, FaultId,
+    Incarnation, Instant, Kind, LinkState, MessageAction, MessageSent, NodeId, NodeState, Observer,
+    Outcome, Record, RecordKind, RequestId, Sent, SimDisk, Span, Trace, World, WorldSpec,
+};
+
+use super::hosted::{Hosted, disk_times, node_specs};
+use super::recorder::{Observed, Recorder, RunContext, RunState, Step};
+use super::requests::Requests;
+use super::step_log::{NoteText, StepLog};
+use super::{Call, Cluster, ClusterSpec, InFlightMessage, Invoked, ProbeAccess, ProbeCall};
+use crate::file::model::Scenario;
+use crate::view::ProtocolSection;
+
+#[derive(Clone)]
+struct WorldCluster<P: Hosted> {
+    world: World<P>,
+    /// The planted bug, which reconfigured nodes keep.
+    planted: P::Planted,
+    requests: Requests,
+    recording: Option<Recording<P>>,
+}
+
+struct Recording<P: Hosted> {
+    recorder: Box<dyn Recorder<P>>,
+    /// The events of the current step. The list is empty between steps.
+    events: Vec<Observed<P>>,
+}
+
+impl<P: Hosted> Clone for Recording<P> {
+    fn clone(&self) -> Self {
+        Self {
+            recorder: self.recorder.fork(),
+            events: Vec::new(),
+        }
+    }
+}
+
+pub(super) fn start<P: Hosted>(spec: &ClusterSpec<'_>) -> Box<dyn Cluster> {
+    let scenario = spec.scenario;
+    let planted = spec.planted.downcast_ref().copied().unwrap_or_default();
+    let world_spec = WorldSpec {
+        nodes: node_specs::<P>(scenario, planted),
+        network: scenario.network.clone(),
+        trace: spec.trace,
+    };
+    let mut world = World::new(spec.seed, world_spec);
+    world.schedule(&scenario.messages);
+    for (node, times) in disk_times(scenario) {
+        world.set_disk_times(node, times.clone());
+    }
+    if spec.logs_messages {
+        world.log_messages();
+    }
+    Box::new(WorldCluster {
+        world,
+        planted,
+        requests: Requests::default(),
+        recording: None,
+    })
+}
+
+impl<P: Hosted> WorldCluster<P> {
+    /// Borrows the world together with an observer that writes to `log`.
+    fn observed<'a>(&'a mut self, log: &'a mut StepLog) -> (&'a mut World<P>, LogObserver<'a, P>) {
+        let observer = LogObserver {
+            log,
+            requests: &mut self.requests,
+            recorded: self.recording.as_mut().map(|it| &mut it.events),
+        };
+        (&mut self.world, observer)
+    }
+
+    fn run_state<'a>(&'a self, run: RunContext<'a>) -> RunState<'a, P> {
+        RunState::new(run, self, &self.world)
+    }
+}
+
+/// Implements methods of [`Cluster`] by the methods of [`World`] with the same signatures.
+macro_rules! forward {
+    ($(fn $name:ident($($argument:ident: $type:ty),*) -> $result:ty;)*) => {
+        $(fn $name(&self, $($argument: $type),*) -> $result {
+            self.world.$name($($argument),*)
+        })*
+    };
+}
+
+impl<P: Hosted> Cluster for WorldCluster<P> {
+    forward! {
+        fn now() -> Instant;
+        fn next_event_at() -> Option<Instant>;
+        fn time_stands_still() -> bool;
+        fn trace() -> &Trace;
+        fn faults() -> &[ActiveFault];
+        fn link_state(from: NodeId, to: NodeId) -> LinkState;
+        fn messages() -> Option<&ChunkedVec<MessageSent>>;
+        fn node_state(node: NodeId) -> NodeState;
+        fn halt_reason(node: NodeId) -> Option<&str>;
+        fn incarnation(node: NodeId) -> Incarnation;
+        fn queued(node: NodeId) -> usize;
+        fn clocks(node: NodeId) -> Clocks;
+        fn sent(node: NodeId) -> Sent;
+        fn disk(node: NodeId) -> &SimDisk;
+    }
+
+    fn fork(&self) -> Box<dyn Cluster> {
+        Box::new(self.clone())
+    }
+
+    fn step(&mut self, until: Instant, log: &mut StepLog) -> bool {
+        let (world, mut observer) = self.observed(log);
+        world.step(until, &mut observer)
+    }
+
+    fn run_until(&mut self, until: Instant, log: &mut StepLog) {
+        let (world, mut observer) = self.observed(log);
+        world.run_until(until, &mut observer);
+    }
+
+    fn advance_to(&mut self, until: Instant) {
+        self.world.advance_to(until);
+    }
+
+    fn invoke(&mut self, call: &Call<'_>, log: &mut StepLog) -> Invoked {
+        let request = self.requests.encode(call);
+        let (world, mut observer) = self.observed(log);
+        // This only queues the request, so no reply can precede its registration below.
+        let (request, by) = world.invoke(call.client, request, call.path, &mut observer);
+        self.requests.register(request, call);
+        let at = self.world.now();
+        Invoked { request, at, by }
+    }
+
+    fn probe(&mut self, probe: ProbeCall, log: &mut StepLog) -> RequestId {
+        let write = P::liveness_write(probe.key);
+        let operation = match probe.access {
+            ProbeAccess::Write => write,
+            ProbeAccess::Read => kv::Operation::Get {
+                key: write.key().clone(),
+            },
+        };
+        let request = kv::Request::new(operation, None);
+        let (world, mut observer) = self.observed(log);
+        let (request, _) = world.invoke(probe.client, request, probe.path, &mut observer);
+        request
+    }
+
+    fn inject(
+        &mut self,
+        fault: Fault,
+        keep_draws: bool,
+        log: &mut StepLog,
+    ) -> Result<FaultId, FaultError> {
+        let (world, mut observer) = self.observed(log);
+        if keep_draws {
+            world.inject_keeping_draws(fault, &mut observer)
+        } else {
+            world.inject(fault, &mut observer)
+        }
+    }
+
+    fn lift(&mut self, fault: FaultId, log: &mut StepLog) -> Result<(), FaultError> {
+        let (world, mut observer) = self.observed(log);
+        world.lift(fault, &mut observer)
+    }
+
+    fn intercept(&mut self, message: &InFlightMessage, action: MessageAction, log: &mut StepLog) {
+        let (world, mut observer) = self.observed(log);
+        world.intercept(message.sent_by, message.arrives_at, action, &mut observer);
+    }
+
+    fn annotate(&mut self, node: NodeId, kind: Kind, log: &mut StepLog) -> EventId {
+        let (world, mut observer) = self.observed(log);
+        world.annotate(node, kind, &mut observer)
+    }
+
+    fn reconfigure(&mut self, old: &Scenario, new: &Scenario) {
+        if old.network != new.network {
+            self.world.set_network(new.network.clone());
+        }
+        for (id, spec) in new.node_ids().zip(node_specs(new, self.planted)) {
+            self.world.set_node_spec(id, spec);
+        }
+    }
+
+    fn restart_process(&mut self, node: NodeId, cause: EventId, log: &mut StepLog) {
+        let (world, mut observer) = self.observed(log);
+        world.restart_process(node, cause, &mut observer);
+    }
+
+    fn arrivals(&self) -> Vec<(EventId, Instant)> {
+        self.world.arrivals().collect()
+    }
+
+    fn soonest_in_flight(&self, limit: usize) -> Vec<InFlightMessage> {
+        let messages = self.world.soonest_in_flight(limit).into_iter();
+        messages
+            .map(|it| InFlightMessage {
+                from: it.from,
+                to: it.to,
+                kind: it.message.kind(),
+                left_at: it.left_at,
+                arrives_at: it.arrives_at,
+                sent_by: it.sent_by,
+            })
+            .collect()
+    }
+
+    fn process(&self, node: NodeId) -> Option<&dyn Inspect> {
+        Some(self.world.process(node)?)
+    }
+
+    fn read_contents(&mut self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>> {
+        let (process, disk) = self.world.process_and_disk_mut(node);
+        process?.contents(disk)
+    }
+
+    fn copy_node(&self, node: NodeId) -> Option<(Box<dyn Inspect>, SimDisk)> {
+        let process = self.world.process(node)?.clone();
+        let mut disk = self.world.disk(node).clone();
+        disk.disarm_crash();
+        Some((Box::new(process), disk))
+    }
+
+    fn log_status(&self, node: NodeId) -> Option<LogStatus> {
+        match self.world.process(node) {
+            Some(process) => process.log(),
+            None => P::log_on_disk(&mut self.world.disk(node).clone()),
+        }
+    }
+
+    fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>> {
+        let config = &self.world.node_spec(NodeId(0)).config;
+        P::replicas_of(config, &|id| self.world.process(id), key, at)
+    }
+
+    fn acknowledges(&self, scenario: &Scenario, node: Option<NodeId>, names: &[String]) -> String {
+        match node {
+            Some(node) => P::acknowledges_under(scenario, node, names),
+            None => P::acknowledges(scenario, names),
+        }
+    }
+
+    fn can_start_recorder(&self) -> bool {
+        self.recording.is_none() && P::recorder().is_some()
+    }
+
+    fn start_recorder(&mut self) {
+        self.recording = P::recorder().map(|recorder| Recording {
+            recorder,
+            events: Vec::new(),
+        });
+    }
+
+    fn stop_recorder(&mut self) {
+        self.recording = None;
+    }
+
+    fn record(&mut self, run: RunContext<'_>, nodes: &[NodeId]) -> Vec<(&'static str, String)> {
+        let Some(mut recording) = self.recording.take() else {
+            return Vec::new();
+        };
+        let events = &recording.events;
+        let step = Step { events, nodes };
+        let highlights = recording.recorder.record(&step, &self.run_state(run));
+        recording.events.clear();
+        self.recording = Some(recording);
+        highlights
+    }
+
+    fn recorded_sections(&self, run: RunContext<'_>, key: &str) -> Vec<ProtocolSection> {
+        self.recording.as_ref().map_or(Vec::new(), |recording| {
+            recording.recorder.sections(&self.run_state(run), key)
+        })
+    }
+}
+
+/// Writes the world's events to a [`StepLog`] and, with their contents, to the recorder's list.
+struct LogObserver<'a, P: Hosted> {
+    log: &'a mut StepLog,
+    requests: &'a mut Requests,
+    recorded: Option<&'a mut Vec<Observed<P>>>,
+}
+
+impl<P: Hosted> Observer<P> for LogObserver<'_, P> {
+    fn on_record(&mut self, event: EventId, record: &Record, kind: Kind) {
+        self.log.add_record(event, record, kind);
+        if let Some(recorded) = &mut self.recorded
+            && record.kind == RecordKind::Drop
+            && let Some(reason) = DropReason::from_detail(record.detail)
+        {
+            let send = record.cause;
+            recorded.push(Observed::Lost { send, reason });
+        }
+    }
+
+    fn on_send(&mut self, send: EventId, from: NodeId, to: NodeId, message: &P::Message) {
+        if let Some(recorded) = &mut self.recorded {
+            recorded.push(Observed::Sent {
+                send,
+                from,
+                to,
+                message: message.clone(),
+            });
+        }
+    }
+
+    fn on_message(&mut self, _: EventId, from: NodeId, to: NodeId, message: &P::Message) {
+        if let Some(recorded) = &mut self.recorded {
+            let message = message.clone();
+            recorded.push(Observed::Delivered { from, to, message });
+        }
+    }
+
+    fn on_hash(&mut self, _: EventId, hash: u64) {
+        if let Some(last) = self.log.events.as_mut().and_then(|it| it.last_mut()) {
+            last.hash = hash;
+        }
+    }
+
+    fn on_wait(&mut self, _: NodeId, cause: EventId, at: Instant) {
+        if let Some(details) = &mut self.log.details {
+            details.waits.push((cause, at));
+        }
+    }
+
+    fn on_handled(&mut self, event: EventId, _: NodeId, at: Instant, ends_at: Instant) {
+        if let Some(details) = &mut self.log.details
+            && ends_at > at
+        {
+            details.took.push((event, ends_at.since(at)));
+        }
+    }
+
+    fn on_reply(&mut self, by: EventId, at: Instant, id: RequestId, outcome: Outcome<kv::Reply>) {
+        let answer = self.requests.decode(id, outcome, at, by);
+        self.log.answers.push(answer);
+    }
+
+    fn on_note(&mut self, event: EventId, at: Instant, node: NodeId, note: &P::Note) {
+        let boxed = || Box::new(NoteOf::<P>(note.clone()));
+        if let Some(replica) = P::suspects(node, note) {
+            self.log.suspected.get_or_insert((replica, at));
+        }
+        if P::milestone(note, &|_| String::new()).is_some() {
+            self.log.milestones.push((at, node, boxed()));
+        }
+        if let Some(details) = &mut self.log.details {
+            details.notes.push((event, boxed()));
+        }
+        if let Some(recorded) = &mut self.recorded {
+            let note = note.clone();
+            recorded.push(Observed::Noted { node, note });
+        }
+    }
+}
+
+struct NoteOf<P: Hosted>(P::Note);
+
+impl<P: Hosted> NoteText for NoteOf<P> {
+    fn kind(&self) -> Kind {
+        self.0.kind()
+    }
+
+    fn sentence(&self, names: &[String]) -> String {
+        P::tell(&self.0, names)
+    }
+
+    fn milestone(&self, name: &dyn Fn(NodeId) -> String) -> Option<String> {
+        P::milestone(&self.0, name)
+    }
+}

@@ -1,0 +1,75 @@
+//! Lets the [lifecycle](super::lifecycle) of a run act on a [`Cluster`].
+
+use seedbed_sim::{Fault, FaultId, NodeId, PartitionShape};
+
+use super::faults::FaultEntry;
+use super::lifecycle::HostControl;
+use super::plan::Plan;
+use crate::cluster::{Call, Cluster, Invoked, StepLog};
+
+/// A cluster, and the log for the events that the lifecycle causes in it.
+pub(super) struct ClusterControl<'a> {
+    plan: &'a Plan,
+    cluster: &'a mut dyn Cluster,
+    log: &'a mut StepLog,
+}
+
+impl<'a> ClusterControl<'a> {
+    pub(super) fn new(plan: &'a Plan, cluster: &'a mut dyn Cluster, log: &'a mut StepLog) -> Self {
+        Self { plan, cluster, log }
+    }
+
+    /// Returns the running nodes that accept writes on behalf of the others.
+    fn writers(&self) -> Vec<NodeId> {
+        let takes_writes = |id: &NodeId| {
+            let process = self.cluster.process(*id);
+            process.is_some_and(|process| process.status().role.takes_writes())
+        };
+        self.plan.scenario.node_ids().filter(takes_writes).collect()
+    }
+}
+
+impl HostControl for ClusterControl<'_> {
+    fn invoke(&mut self, call: &Call<'_>) -> Invoked {
+        self.cluster.invoke(call, self.log)
+    }
+
+    fn inject(&mut self, entry: &FaultEntry) -> Result<(FaultId, Fault), String> {
+        let mut fault = entry.fault.clone();
+        // The world knows no roles, so it cannot choose these nodes itself.
+        if let Fault::PartitionShape {
+            shape: PartitionShape::Chosen,
+            ..
+        } = fault
+        {
+            fault = fault
+                .resolve(self.plan.seed, 0, &self.writers())
+                .map_err(|error| error.to_string())?;
+        }
+        let id = self
+            .cluster
+            .inject(fault, entry.keep_draws, self.log)
+            .map_err(|error| error.to_string())?;
+        let active = self.cluster.faults().last().expect("the fault is active");
+        Ok((id, active.fault.clone()))
+    }
+
+    fn lift(&mut self, fault: FaultId) -> Result<(), String> {
+        self.cluster
+            .lift(fault, self.log)
+            .map_err(|error| error.to_string())
+    }
+
+    fn has_halted(&self, node: NodeId) -> bool {
+        self.cluster.halt_reason(node).is_some()
+    }
+
+    /// A restart is a crash that is lifted at once.
+    fn restart(&mut self, node: NodeId) {
+        let id = self
+            .cluster
+            .inject(Fault::Crash { node }, false, self.log)
+            .expect("the node exists");
+        self.lift(id).expect("the crash was just injected");
+    }
+}

@@ -1,0 +1,186 @@
+//! Everything that a session knows about leaders and their replicated logs.
+//!
+//! Nodes report their log positions and whether they lead through [`Inspect`]. A family whose
+//! nodes report neither gets no output from this module. The rest of the session only passes
+//! events in and takes these results out:
+//!
+//! | result | source |
+//! |---|---|
+//! | replication lag | [`lags`], one [`lag`] log for each partition |
+//! | leadership terms and failovers | [`reigns`], [`failovers()`] |
+//! | periods without a leader | [`vacancies`] |
+//! | the time that writes waited for disks and followers | [`commit_waits`] |
+//! | the section "Logs" | [`logs`] |
+
+mod commit_waits;
+mod lag;
+mod lag_points;
+mod lags;
+mod logs;
+mod reigns;
+mod vacancies;
+
+use std::sync::Arc;
+
+use seedbed_protocols::inspect::{Inspect, Progress};
+use seedbed_sim::{Instant, NodeId};
+
+use self::commit_waits::CommitWaits;
+pub(super) use self::lags::Lags;
+pub(super) use self::logs::section as log_section;
+use self::reigns::{Reigns, Seen};
+use self::vacancies::Vacancies;
+use super::core::Core;
+use super::plan::Plan;
+use crate::failovers::{self, Failover, Parked, Reign};
+use crate::report::{CommitFacts, Report, RunFacts};
+use crate::view::ReignView;
+
+/// The observations of a run's leaders and logs so far.
+#[derive(Clone)]
+pub(super) struct Leadership {
+    pub(super) lag: Lags,
+    /// The leadership terms of each partition, in clusters whose leader can change.
+    reigns: Vec<Reigns>,
+    vacancies: Vacancies,
+    commit_waits: CommitWaits,
+}
+
+impl Leadership {
+    pub(super) fn new(plan: &Plan) -> Self {
+        Self {
+            lag: Lags::new(&plan.groups),
+            reigns: vec![Reigns::new(plan.replica_count()); plan.groups.len()],
+            vacancies: Vacancies::default(),
+            commit_waits: CommitWaits::new(plan.replica_count()),
+        }
+    }
+
+    /// Records that a failure detector suspects the leader of the partition of `replica`.
+    pub(super) fn suspect(&mut self, replica: NodeId, at: Instant) {
+        self.reigns[self.lag.partition(replica.index())].suspect(at);
+    }
+
+    /// Records the state of a replica after an event. Its process is `None` while it is down.
+    pub(super) fn observe_replica(
+        &mut self,
+        plan: &Plan,
+        (node, process): (NodeId, Option<&dyn Inspect>),
+        progress: Progress,
+        at: Instant,
+        is_paused: impl FnOnce() -> bool,
+    ) {
+        let index = node.index();
+        let positions = process.and_then(Inspect::positions);
+        if let Some(epoch) = progress.leads.and_then(|it| it.epoch) {
+            self.lag.observe_leader(index, epoch);
+        }
+        self.lag
+            .observe(index, at, positions, progress.appended_bytes);
+        let positions = positions.unwrap_or_default();
+        let acknowledged = progress.leads.map(|it| it.acknowledged);
+        self.commit_waits
+            .observe(index, at, positions, acknowledged);
+        let seen = Seen {
+            at,
+            written: positions.written,
+            leads: progress.leads,
+            is_paused: progress.leads.is_some() && is_paused(),
+        };
+        let log = || process.and_then(Inspect::log).unwrap_or_default().holds;
+        let name = &plan.shared_names[index];
+        self.reigns[self.lag.partition(index)].observe((index, name), seen, log);
+    }
+
+    /// Records whether a service is trying to appoint a leader after an event.
+    pub(super) fn observe_service(
+        &mut self,
+        plan: &Plan,
+        node: NodeId,
+        process: &dyn Inspect,
+        at: Instant,
+    ) {
+        let name = |id: NodeId| plan.names[id.index()].clone();
+        let arbiter = &plan.shared_names[node.index()];
+        self.vacancies.observe(at, arbiter, process.seeking(&name));
+    }
+
+    /// Returns the leadership terms of each partition.
+    pub(super) fn reigns(&self) -> impl Iterator<Item = &[Reign]> {
+        self.reigns.iter().map(Reigns::all)
+    }
+
+    /// Returns all leadership terms as views, partition by partition.
+    pub(super) fn reign_views(&self, plan: &Plan) -> Vec<ReignView> {
+        self.reigns()
+            .flat_map(|all| all.iter().map(|it| reign_view(plan, it, all)))
+            .collect()
+    }
+}
+
+/// Builds a report from `facts` and the run's failovers, vacancies and commit waits.
+pub(super) fn report(plan: &Plan, core: &Core, facts: RunFacts) -> Report {
+    let (leadership, cluster) = (&core.leadership, &core.cluster);
+    let configuration = plan.scenario.configuration_at(cluster.now());
+    let mode = |leader: Option<&str>| {
+        let leader = leader.map(|name| replica_named(plan, name));
+        cluster.acknowledges(configuration, leader, &plan.names)
+    };
+    let last = leadership.reigns().find_map(<[Reign]>::last);
+    let facts = RunFacts {
+        commits: CommitFacts {
+            mode: mode(last.map(|it| &*it.leader)),
+            waits: leadership.commit_waits.over.iter().copied().collect(),
+        },
+        failovers: failovers(plan, core),
+        ..facts
+    };
+    Report::new(facts)
+        .with_modes(|leader| mode(Some(leader)))
+        .with_vacancies(leadership.vacancies.all())
+}
+
+/// Returns the cost of each change of leader, partition by partition.
+pub(super) fn failovers(plan: &Plan, core: &Core) -> Vec<Failover> {
+    let partitions = plan.groups.iter().zip(core.leadership.reigns());
+    partitions
+        .flat_map(|(replicas, reigns)| {
+            // With a single term, no replica has had to truncate its log.
+            let replicas = replicas.iter().filter(|_| reigns.len() > 1);
+            let parked: Vec<_> = replicas.flat_map(|id| parked(plan, core, *id)).collect();
+            failovers::failovers(&core.lifecycle.history, reigns, &parked)
+        })
+        .collect()
+}
+
+/// Returns the writes that a replica has truncated from its log and kept.
+fn parked(plan: &Plan, core: &Core, id: NodeId) -> Vec<Parked> {
+    let log = core.cluster.log_status(id).unwrap_or_default();
+    log.parked
+        .iter()
+        .map(|it| Parked {
+            at: Arc::clone(&plan.shared_names[id.index()]),
+            epoch: it.epoch,
+            index: it.index,
+        })
+        .collect()
+}
+
+fn reign_view(plan: &Plan, reign: &Reign, all: &[Reign]) -> ReignView {
+    let later = all.iter().filter(|other| other.epoch > reign.epoch);
+    // A term can begin after a term with a later epoch has begun.
+    let deposed_at = later.map(|other| other.from.max(reign.from)).min();
+    ReignView {
+        node: replica_named(plan, &reign.leader),
+        name: reign.leader.to_string(),
+        epoch: reign.epoch,
+        from: reign.from,
+        to: reign.to,
+        deposed_at: deposed_at.filter(|at| *at < reign.to.unwrap_or(Instant::NEVER)),
+    }
+}
+
+fn replica_named(plan: &Plan, name: &str) -> NodeId {
+    let index = plan.names.iter().position(|it| it == name);
+    NodeId(index.expect("a leader is a replica") as u32)
+}
