@@ -191,6 +191,17 @@ fn a_stale_read_says_what_became_of_the_hint() {
 }
 
 #[test]
+fn a_hint_for_another_key_is_ignored_even_if_its_note_contains_the_key_as_a_word() {
+    let other = r#"step+={ at = "1990ms", client = "app", do = "put", key = "other", value = "x", replica = "replica-2" }"#;
+    let case = Case::of_text(
+        "word",
+        &MISSED_WRITE.replace("price", "write"),
+        &["hints=strict", "handoff_every=5s", "duration=12s", other],
+    );
+    assert_cause(&case, "stale read", &["replica-1 kept the write as a hint"]);
+}
+
+#[test]
 fn a_lost_addition_is_traced_to_the_replica_that_alone_had_counted_it() {
     let wipe =
         r#"fault+={ kind = "replace", node = "replica-1", at = "1500ms", until = "3500ms" }"#;

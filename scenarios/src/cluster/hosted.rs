@@ -5,6 +5,7 @@ use seedbed_protocols::inspect::{Inspect, LogStatus};
 use seedbed_protocols::kv;
 use seedbed_sim::{DiskConfig, DiskTimes, NodeId, NodeSpec, Process, SimDisk, Span};
 
+use super::RepairNote;
 use super::recorder::Recorder;
 use crate::file::model::Scenario;
 
@@ -71,6 +72,12 @@ pub trait Hosted: Process<Request = kv::Request, Reply = kv::Reply> + Inspect {
     /// A note as a line of a report's story: the rest of a sentence in the present tense that begins with the node's name, such as
     /// `removes the tombstone of x`. Returns `None` for routine notes, which the story omits.
     fn milestone(_: &Self::Note, _name: &dyn Fn(NodeId) -> String) -> Option<String> {
+        None
+    }
+
+    /// The meaning of a note about a hint or a tombstone. Returns `None` for all other notes.
+    #[doc(hidden)]
+    fn repair_note(_: &Self::Note) -> Option<RepairNote> {
         None
     }
 

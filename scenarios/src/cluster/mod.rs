@@ -15,6 +15,7 @@
 
 mod hosted;
 pub(crate) mod recorder;
+mod repair;
 pub(crate) mod requests;
 mod step_log;
 pub(crate) mod values;
@@ -33,6 +34,7 @@ use seedbed_sim::{
 pub use self::hosted::Hosted;
 pub(crate) use self::hosted::{disk_times, node_specs};
 use self::recorder::RunContext;
+pub(crate) use self::repair::{RepairAction, RepairNote};
 pub(crate) use self::requests::{Answer, Call, Invoked, Response};
 pub(crate) use self::step_log::{Details, StepLog};
 use crate::file::model::Scenario;

@@ -3,7 +3,7 @@
 use seedbed_sim::lockstep::Heard;
 use seedbed_sim::{EventId, Instant, Kind, NodeId, Record, RecordKind, Span};
 
-use super::Answer;
+use super::{Answer, RepairNote};
 
 /// The events of a step. A session empties the log after each step and reuses its buffers.
 #[derive(Default)]
@@ -45,6 +45,8 @@ pub(crate) trait NoteText: Send + Sync {
     fn sentence(&self, names: &[String]) -> String;
     /// See [`Hosted::milestone`](super::Hosted::milestone).
     fn milestone(&self, name: &dyn Fn(NodeId) -> String) -> Option<String>;
+    /// See [`Hosted::repair_note`](super::Hosted::repair_note).
+    fn repair(&self) -> Option<RepairNote>;
 }
 
 impl StepLog {

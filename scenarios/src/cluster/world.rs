@@ -13,7 +13,9 @@ use super::hosted::{Hosted, disk_times, node_specs};
 use super::recorder::{Observed, Recorder, RunContext, RunState, Step};
 use super::requests::Requests;
 use super::step_log::{NoteText, StepLog};
-use super::{Call, Cluster, ClusterSpec, InFlightMessage, Invoked, ProbeAccess, ProbeCall};
+use super::{
+    Call, Cluster, ClusterSpec, InFlightMessage, Invoked, ProbeAccess, ProbeCall, RepairNote,
+};
 use crate::file::model::Scenario;
 use crate::view::ProtocolSection;
 
@@ -373,5 +375,9 @@ impl<P: Hosted> NoteText for NoteOf<P> {
 
     fn milestone(&self, name: &dyn Fn(NodeId) -> String) -> Option<String> {
         P::milestone(&self.0, name)
+    }
+
+    fn repair(&self) -> Option<RepairNote> {
+        P::repair_note(&self.0)
     }
 }

@@ -17,8 +17,8 @@ use super::recorders::QuorumLog;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
 use super::{Ability, Family, Protocol, declared};
-use crate::cluster::Hosted;
 use crate::cluster::recorder::Recorder;
+use crate::cluster::{Hosted, RepairAction, RepairNote};
 use crate::file::cluster::Members;
 use crate::file::level::check_level;
 use crate::file::model::{Replica, Scenario};
@@ -440,6 +440,20 @@ impl Hosted for Node {
 
     fn milestone(note: &Note, name: &dyn Fn(NodeId) -> String) -> Option<String> {
         crate::families::milestones::of_leaderless(note, name)
+    }
+
+    fn repair_note(note: &Note) -> Option<RepairNote> {
+        let (key, action) = match note {
+            Note::Reaped { key } => (key, RepairAction::RemovedTombstone),
+            Note::Hinted { replica, key } => (key, RepairAction::KeptHint(*replica)),
+            Note::RefusedHint { replica, key } => (key, RepairAction::DroppedHint(*replica)),
+            Note::HandedOver { replica, key } => (key, RepairAction::DeliveredHint(*replica)),
+            _ => return None,
+        };
+        Some(RepairNote {
+            key: key.clone(),
+            action,
+        })
     }
 
     fn recorder() -> Option<Box<dyn Recorder<Self>>> {

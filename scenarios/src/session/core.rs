@@ -31,7 +31,7 @@ use super::storage::judge_bounds;
 use super::{Injection, event_text};
 use crate::bounds::BoundFact;
 use crate::checkers::{FinalState, News, Verdict, Witness};
-use crate::cluster::{Cluster, ClusterSpec, Details, StepLog};
+use crate::cluster::{Cluster, ClusterSpec, Details, RepairNote, StepLog};
 use crate::history::OperationId;
 use crate::measures::{Divergence, Loss, StaleReads, Typing};
 use crate::view::{AnomalyView, HighlightView};
@@ -81,6 +81,8 @@ pub(super) struct Core {
     pub(super) notes: ChunkedVec<(EventId, Arc<str>)>,
     /// The notes that read differently with [labels](NodeLabels) in place of names.
     pub(super) labelled_notes: ChunkedVec<(EventId, Arc<str>)>,
+    /// The notes about hints and tombstones, kept when the whole trace is.
+    pub(super) repair_notes: ChunkedVec<(EventId, RepairNote)>,
     /// How long handlers took, by the event that called them, where they took any time; kept when the whole trace is.
     pub(super) took: ChunkedVec<(EventId, Span)>,
     /// When messages that had to wait arrived, by the event of their end; kept when the whole trace is.
@@ -126,6 +128,7 @@ impl Core {
             causal_index: CausalIndex::default(),
             notes: ChunkedVec::default(),
             labelled_notes: ChunkedVec::default(),
+            repair_notes: ChunkedVec::default(),
             took: ChunkedVec::default(),
             arrived: ChunkedVec::default(),
             waiting: BTreeMap::new(),
@@ -381,13 +384,14 @@ impl Core {
             let labelled = self
                 .labels
                 .all(self.cluster.now())
-                .map(|labels| note.sentence(&labels))
-                // Some notes state the role themselves.
-                .map(|text| text.replace(" (now the leader), the leader", ", the leader"));
+                .map(|labels| note.sentence(&labels));
             if let Some(labelled) = labelled.filter(|labelled| *labelled != text) {
                 self.labelled_notes.push((event, labelled.into()));
             }
             self.notes.push((event, text.into()));
+            if let Some(repair) = note.repair() {
+                self.repair_notes.push((event, repair));
+            }
         }
         for (event, took) in details.took.drain(..) {
             self.took.push((event, took));

@@ -17,8 +17,8 @@
 //!
 //! # Invariants
 //!
-//! 1. No rule knows a protocol or the name of a message. A protocol's notes are quoted, except that [`repairs`] knows the
-//!    kinds of notes about hints and tombstones.
+//! 1. No rule knows a protocol or the name of a message. A protocol's notes are quoted, except that [`repairs`] asks the
+//!    family which notes are about hints and tombstones.
 //! 2. A rule that lacks its evidence says nothing. If no rule applies, the explanation says that no cause was found.
 //! 3. A counterfactual reports a run that was made.
 //! 4. Budgets count steps and runs, so the result does not depend on the machine.

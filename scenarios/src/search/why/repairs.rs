@@ -5,13 +5,8 @@ use seedbed_sim::{EventId, Fault, NodeId};
 use super::narrative::{Narrative, elapsed, noun, time};
 use super::propagation::{Deadline, Propagation};
 use crate::checkers::story::quote_or_nothing;
+use crate::cluster::RepairAction;
 use crate::trace::{TraceEvent, What};
-
-// The kinds of notes, as scenario files name them.
-const TOMBSTONE_REMOVED: &str = "reaped";
-const HINT_KEPT: &str = "hinted";
-const HINT_REFUSED: &str = "refused-hint";
-const HINT_DELIVERED: &str = "handed-over";
 
 impl Narrative<'_> {
     /// The note by which a replica removed the tombstone of an update, before an event.
@@ -24,8 +19,9 @@ impl Narrative<'_> {
         if spread.update.written().is_some() {
             return None;
         }
-        self.notes(spread, &[TOMBSTONE_REMOVED], before)
+        self.notes(spread, &[RepairAction::RemovedTombstone], before)
             .into_iter()
+            .map(|(note, _)| note)
             .find(|it| it.node == node)
     }
 
@@ -96,27 +92,30 @@ impl Narrative<'_> {
         deadline: Option<Deadline<'_>>,
     ) -> Option<()> {
         let (run, name, what) = (self.run, self.name(node), noun(spread.update));
-        let mut notes = self.notes(
-            spread,
-            &[HINT_KEPT, HINT_REFUSED, HINT_DELIVERED],
-            run.last.event,
+        let (kept, dropped, delivered) = (
+            RepairAction::KeptHint(node),
+            RepairAction::DroppedHint(node),
+            RepairAction::DeliveredHint(node),
         );
-        notes.retain(|it| it.node != node && self.mentions(*it, name));
+        let mut notes = self.notes(spread, &[kept, dropped, delivered], run.last.event);
+        notes.retain(|(note, _)| note.node != node);
         let end = deadline.map_or(run.last.event, |it| it.event.event);
-        let first = *notes
+        let (first, first_action) = *notes
             .iter()
-            .find(|it| it.about != HINT_DELIVERED && it.event < end)?;
+            .find(|(note, action)| *action != delivered && note.event < end)?;
         let holder = self.name(first.node);
-        if first.about == HINT_REFUSED {
+        if first_action == dropped {
             self.because(Some(first), format!(
                 "{holder} kept no hint for {name}, because the hint window had passed or it had too many hints."
             ));
             self.step(first, format!("{holder} keeps no hint for {name}"));
             return Some(());
         }
-        let delivery = notes.iter().find(|it| {
-            it.about == HINT_DELIVERED && it.node == first.node && it.event > first.event
-        });
+        notes.retain(|(note, _)| note.node == first.node);
+        let delivery = notes
+            .iter()
+            .find(|(note, action)| *action == delivered && note.event > first.event)
+            .map(|(note, _)| note);
         let removal = self.tombstone_removal(
             spread,
             first.node,
@@ -133,11 +132,7 @@ impl Narrative<'_> {
                 deadline.action
             ),
             (None, Some(_), _) => return None,
-            (None, None, _)
-                if notes
-                    .iter()
-                    .any(|it| it.about == HINT_REFUSED && it.node == first.node) =>
-            {
+            (None, None, _) if notes.iter().any(|(_, action)| *action == dropped) => {
                 "dropped it before it could hand it over".to_owned()
             }
             (None, None, Some(_)) => "had not handed it over yet".to_owned(),
@@ -156,25 +151,23 @@ impl Narrative<'_> {
         Some(())
     }
 
-    /// The notes of some kinds about an update's key, from its invocation to an event.
-    fn notes(&self, spread: &Propagation<'_>, kinds: &[&str], to: EventId) -> Vec<TraceEvent> {
+    /// Returns the notes that record one of `actions` on an update's key, from the update's
+    /// invocation to an event.
+    fn notes(
+        &self,
+        spread: &Propagation<'_>,
+        actions: &[RepairAction],
+        to: EventId,
+    ) -> Vec<(TraceEvent, RepairAction)> {
         self.run
             .between(spread.update.invoked_by, to)
-            .filter(|it| {
-                it.what == What::Note
-                    && kinds.contains(&it.about)
-                    && self.mentions(*it, &spread.key.key)
+            .filter(|it| it.what == What::Note)
+            .filter_map(|event| {
+                let note = self.run.evidence.repair_note(event.event)?;
+                let is_relevant =
+                    note.key == spread.key.key.as_bytes() && actions.contains(&note.action);
+                is_relevant.then_some((event, note.action))
             })
             .collect()
-    }
-
-    /// Whether the text of a note, after the name of its node, contains a key or a name.
-    fn mentions(&self, note: TraceEvent, words: &str) -> bool {
-        let text = self.trace_text(note);
-        text.match_indices(&format!(" {words}"))
-            .any(|(index, found)| {
-                let rest = &text[index + found.len()..];
-                rest.is_empty() || [" ", ", ", ": "].iter().any(|it| rest.starts_with(it))
-            })
     }
 }

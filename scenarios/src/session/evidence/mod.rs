@@ -23,6 +23,7 @@ pub(crate) use updates::{includes, missed_update, shows};
 
 use super::core::Core;
 use super::{Session, contents, events};
+use crate::cluster::RepairNote;
 use crate::failovers::{self, Reign};
 use crate::file::model::Scenario;
 use crate::history::{History, Operation};
@@ -50,6 +51,8 @@ pub trait Evidence {
     fn rows(&self, node: NodeId) -> Option<Vec<(Bytes, Bytes)>>;
     /// See [`Hosted::replicas_of`](crate::cluster::Hosted::replicas_of).
     fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>>;
+    /// The meaning of an event that is a note about a hint or a tombstone.
+    fn repair_note(&self, event: EventId) -> Option<&RepairNote>;
     /// Who led when, by partition.
     fn reigns(&self) -> Vec<&[Reign]>;
     /// Where the replicas differ at the end.
@@ -95,6 +98,12 @@ impl Evidence for Core {
 
     fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>> {
         self.cluster.replicas_of(key, at)
+    }
+
+    fn repair_note(&self, event: EventId) -> Option<&RepairNote> {
+        let notes = &self.repair_notes;
+        let (noted, note) = notes.get(notes.partition_point(|(noted, _)| *noted < event))?;
+        (*noted == event).then_some(note)
     }
 
     fn reigns(&self) -> Vec<&[Reign]> {
