@@ -227,7 +227,7 @@ fn events(left: &dyn Session, right: &dyn Session) -> Option<(DifferenceView, Ve
         };
         let mut sides = lines.map(|line| line.map(|it| it.text).unwrap_or_default());
         if rows.len() == before && sides[0] == sides[1] {
-            sides[1].push_str(", with other contents");
+            sides[1].push_str(", with different contents");
         }
         rows.push(pair(at.to_string(), sides, Trend::Different));
     }

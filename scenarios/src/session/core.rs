@@ -420,7 +420,7 @@ impl Core {
         let name = |id: NodeId| self.labels.label(id, self.cluster.now());
         if let Some(active) = self.cluster.faults().first() {
             return Some(format!(
-                "a fault still holds after {within}: {}",
+                "a fault is still active after {within}: {}",
                 event_text::fault(&active.fault, &plan.names)
             ));
         }

@@ -124,7 +124,7 @@ impl fmt::Display for Difference {
 impl TellingBranch {
     fn tell(&self, f: &mut fmt::Formatter<'_>, name: &str, payload: bool) -> fmt::Result {
         match &self.event {
-            None => writeln!(f, "  {name:<12}it was over")?,
+            None => writeln!(f, "  {name:<12}the run had ended")?,
             Some(event) => {
                 writeln!(f, "  {name:<12}{}", line(event))?;
                 if payload {
@@ -144,9 +144,9 @@ impl TellingBranch {
             writeln!(f, "  because of  {}", line(cause))?;
         }
         match self.older {
-            Some(event) => writeln!(f, "  because of  {event}, long before"),
+            Some(event) => writeln!(f, "  because of  {event}, much earlier"),
             None if self.causes.is_empty() && self.event.is_some() => {
-                writeln!(f, "  because of  what the scenario does")
+                writeln!(f, "  because of  the scenario itself")
             }
             None => Ok(()),
         }

@@ -95,7 +95,7 @@ fn words(before: Option<&Milestones>, after: &Milestones) -> Vec<String> {
     if after.height > before.height {
         words.push(format!("root split: {} levels now", after.height));
     } else if after.height < before.height {
-        words.push(format!("root gone: {} levels now", after.height));
+        words.push(format!("root removed: {} levels now", after.height));
     }
     if grown(|it| it.pages) > 0 {
         words.push(format!("page split: {} pages now", after.pages));
@@ -111,6 +111,6 @@ fn segment_words(before: &Milestones, after: &Milestones, words: &mut Vec<String
         let merged = before.segments - after.segments + 1;
         words.push(format!("merge: {merged} segments became one"));
     } else if after.segments_begun > before.segments_begun {
-        words.push("merge begun".to_owned());
+        words.push("merge started".to_owned());
     }
 }

@@ -201,10 +201,10 @@ pub(super) fn event<'a>(record: &Record, kind: Kind, name: &dyn Fn(NodeId) -> &'
         ),
         RecordKind::Drop => {
             let reason = DropReason::from_detail(record.detail).map_or("dropped", DropReason::name);
-            format!("{kind} from {} to {node} is gone: {reason}", peer())
+            format!("{kind} from {} to {node} is lost: {reason}", peer())
         }
         RecordKind::Damage => {
-            format!("{kind} from {} to {node} is damaged on its way", peer())
+            format!("{kind} from {} to {node} is damaged in transit", peer())
         }
         RecordKind::Hold => format!("{kind} from {} to {node} waits for the cut to heal", peer()),
         RecordKind::Timer => format!("{node}: timer {kind}"),
@@ -215,14 +215,14 @@ pub(super) fn event<'a>(record: &Record, kind: Kind, name: &dyn Fn(NodeId) -> &'
             let outcome = match record.peer {
                 NodeId(0) => "ok".to_owned(),
                 NodeId(1) => format!("failed: {kind}"),
-                _ => format!("nobody knows: {kind}"),
+                _ => format!("outcome unknown: {kind}"),
             };
             format!("{node} answers r{}: {outcome}", record.detail)
         }
         RecordKind::Note => format!("{node}: {kind}"),
         RecordKind::Crash => format!("{node} crashes"),
         RecordKind::Halt => format!("{node} stops itself"),
-        RecordKind::Resume => format!("{node} goes on"),
+        RecordKind::Resume => format!("{node} resumes"),
         RecordKind::Fault => format!("fault begins: {kind}"),
         RecordKind::Lift => format!("fault ends: {kind}"),
     }

@@ -74,12 +74,12 @@ pub fn stage<H: Host>(
 ) -> Result<H::Outcome, String> {
     if !scenario.messages.is_empty() {
         return Err(
-            "only the world can decide the fate of single messages; this scenario does".to_owned(),
+            "this scenario sets the fates of individual messages, which only the simulator supports".to_owned(),
         );
     }
     if !scenario.changes.is_empty() {
         return Err(
-            "only the world can apply `[[change]]` tables; this scenario has some".to_owned(),
+            "this scenario has `[[change]]` tables, which only the simulator supports".to_owned(),
         );
     }
     let protocol = scenario.cluster.protocol.clone();
@@ -109,7 +109,7 @@ impl<H: Host> OnNodes for Staging<'_, H> {
     }
 
     fn call_external(self) -> Self::Output {
-        Err("only the world can run a protocol that another crate defines".to_owned())
+        Err("only the simulator can run a protocol that another crate defines".to_owned())
     }
 }
 
@@ -248,7 +248,7 @@ impl Play {
         };
         assert!(at <= now, "what is planned for {at} can't be done at {now}");
         if planned == Planned::GiveUp {
-            let why = format!("it did not come to rest in {}", self.plan.scenario.settle);
+            let why = format!("it did not settle within {}", self.plan.scenario.settle);
             self.lifecycle.phase = Phase::Over(match self.is_idle {
                 // Replicas that differ and have nothing left to do will always differ.
                 true => Ending::Settled,

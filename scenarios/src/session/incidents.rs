@@ -111,7 +111,7 @@ impl Collector<'_> {
         self.add(
             moment,
             &format!(
-                "{} took over, but {} went on serving clients",
+                "{} took over, but {} kept serving clients",
                 new.leader,
                 label_when_deposed(&old.leader)
             ),

@@ -41,7 +41,7 @@ fn start(start: &StartStatus) -> FactView {
     let (records, read) = (start.engine.records, bytes(start.engine.read_bytes));
     let torn = match start.engine.torn_bytes {
         0 => String::new(),
-        torn => format!("; a torn write of {} was cut off", bytes(torn)),
+        torn => format!("; a torn write of {} was truncated", bytes(torn)),
     };
     FactView {
         label: "started".to_owned(),

@@ -175,7 +175,7 @@ pub(super) fn judge(
     if let Some(why) = lifecycle.broke_off() {
         let holding = verdicts.iter_mut().filter(|it| it.holds() == Some(true));
         holding.for_each(|verdict| {
-            verdict.judgement = Judgement::NotJudged(format!("the run broke off: {why}"));
+            verdict.judgement = Judgement::NotJudged(format!("the run was aborted: {why}"));
         });
     }
     if explains {

@@ -55,9 +55,9 @@ impl fmt::Display for Ending {
             Self::Settled => f.write_str("healed and settled"),
             Self::Unsettled(why) | Self::AwaitingRepair(why) => f.write_str(why),
             Self::TimeStandsStill => {
-                f.write_str("a million events happened at one instant: time stands still")
+                f.write_str("time is not advancing: a million events happened at one instant")
             }
-            Self::Panicked(words) => write!(f, "a program has a bug; it panicked: {words}"),
+            Self::Panicked(words) => write!(f, "a program has a bug and panicked: {words}"),
         }
     }
 }

@@ -125,5 +125,5 @@ fn what_only_the_world_can_do_is_refused_by_name() {
         fate: MessageFate::Lose,
     });
     let refused = run(name, scenario, Seed(1)).expect_err("it must be refused");
-    assert!(refused.contains("single messages"), "{refused}");
+    assert!(refused.contains("individual messages"), "{refused}");
 }

@@ -106,8 +106,8 @@ fn section_of(logs: &[ReplicaLog], parts_after: Option<u64>) -> SectionView {
     let epochs: Vec<u64> = epochs.into_iter().collect();
     let how = match parts_after {
         None => "they agree".to_owned(),
-        Some(0) => "they part at once".to_owned(),
-        Some(entry) => format!("they part after entry {entry}"),
+        Some(0) => "they diverge from the start".to_owned(),
+        Some(entry) => format!("they diverge after entry {entry}"),
     };
     let mark = parts_after.map(|entry| MarkView {
         at: entry + 1,
@@ -126,7 +126,7 @@ fn section_of(logs: &[ReplicaLog], parts_after: Option<u64>) -> SectionView {
     let parked: Vec<FactView> = parked.collect();
     SectionView {
         title: "Logs".to_owned(),
-        aside: format!("each entry by its epoch; {how}"),
+        aside: format!("entries by epoch; {how}"),
         places: PlacesView::Counted {
             name: "entry".to_owned(),
         },
@@ -181,7 +181,7 @@ fn rows(log: &ReplicaLog, epochs: &[u64]) -> Vec<RowView> {
     }
     let cut_off = &log.status.cut_off;
     if !cut_off.is_empty() {
-        let note = format!("cut off: {}", in_words(cut_off));
+        let note = format!("truncated: {}", in_words(cut_off));
         rows.push(row("", note, unnamed(PartKind::Dead, cut_off)));
     }
     rows
