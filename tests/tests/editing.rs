@@ -351,7 +351,7 @@ fn listed_values_have_a_meaning_and_apply_or_are_refused_with_a_reason() {
                         let is_conflict = matches!(error, EditError::Invalid(_))
                             && !reason.contains("which is unknown");
                         let is_explained =
-                            reason.contains("xpected") || reason.contains("has no place here: ");
+                            reason.contains("xpected") || reason.contains("is not allowed here: ");
                         assert!(
                             value != current && is_conflict && is_explained,
                             "{context}: {reason}"

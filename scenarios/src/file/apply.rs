@@ -46,7 +46,7 @@ pub(super) fn read(value: &Value<'_>, standard: Apply) -> Option<Apply> {
     if apply.delay > Span::ZERO && apply.long_reads != LongReads::Snapshot {
         table.report(
             |problem| problem.expected("no `delay`, or `long_reads = \"snapshot\"`"),
-            "a follower that is late on purpose is not held up by those who read for long",
+            "a follower with a `delay` cannot also pause for long reads",
         );
     }
     table.finish();

@@ -24,7 +24,7 @@ pub(super) fn read_bound(
 ) -> (Option<Bound>, bool) {
     for field in ["check", "verdict"] {
         if let Some(value) = table.optional(field) {
-            value.out_of_place("a measure has bounds: `at_least`, `at_most`");
+            value.out_of_place("a measure takes `at_least` and `at_most` instead");
         }
     }
     match read_measure(measure) {
@@ -57,12 +57,12 @@ fn read_bound_of(
     match (&least, &most) {
         (None, None) => table.lacks(
             &["at_least", "at_most"],
-            "the expectation says no bound",
+            "the expectation has no bound",
             "`at_least`, `at_most`, or both",
         ),
         (Some((Some(low), _)), Some((Some(high), value))) if low > high => {
             value.wrong("is less than `at_least`", |problem| {
-                problem.expected("a number that is not less")
+                problem.expected("a number no smaller than `at_least`")
             });
         }
         _ => {}
@@ -138,7 +138,7 @@ fn read_load(value: &Value<'_>, loads: &[Load]) -> Option<String> {
     let name = value.name()?;
     if loads.iter().all(|load| load.name != name) {
         let names = || loads.iter().map(|load| load.name.as_str());
-        let message = format!("is {}, and there is no such load", quoted(name));
+        let message = format!("is {}, but there is no such load", quoted(name));
         value.wrong(&message, |problem| match loads.is_empty() {
             true => problem.expected("no `load`: the file has none"),
             false => problem
@@ -160,7 +160,7 @@ fn read_number(value: &Value<'_>, unit: Unit) -> Option<u64> {
             let is_exact = (number * 1000.0 - thousandths).abs() < 1e-6;
             if !(0.0..=1e12).contains(&thousandths) || !is_exact {
                 value.wrong(&format!("is {number}"), |problem| {
-                    problem.expected("a number from 0 to 1000000000, with three decimals at most")
+                    problem.expected("a number from 0 to 1000000000, with at most three decimals")
                 });
                 return None;
             }

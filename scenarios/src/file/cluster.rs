@@ -338,7 +338,7 @@ pub(crate) fn read_clients(
 }
 
 pub(crate) fn read_name(table: &Table<'_>, named: Named, names: &mut Names) -> String {
-    let value = table.required("name", "a name that nothing else has");
+    let value = table.required("name", "a unique name");
     let name = value.as_ref().and_then(Value::name);
     if let (Some(value), Some(name)) = (value, name) {
         names.declare(name, named, &value);

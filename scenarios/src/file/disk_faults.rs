@@ -27,7 +27,7 @@ pub(super) const DISK_FAULTS: &[(&str, ReadDiskFault)] = &[
         Some(DiskFaultKind::BitRot { bits, offset })
     }),
     ("truncated-file", |it| {
-        let bytes = it.required("bytes", "how many bytes are gone from the end")?;
+        let bytes = it.required("bytes", "how many bytes are removed from the end")?;
         let bytes = bytes.integer(1..=u64::MAX)?;
         Some(DiskFaultKind::Truncation { bytes })
     }),
@@ -49,7 +49,7 @@ pub(super) const DISK_FAULTS: &[(&str, ReadDiskFault)] = &[
     ("slow-disk", |it| slow(it, SlowOperations::All)),
     ("slow-sync", |it| slow(it, SlowOperations::Syncs)),
     ("stalled-disk", |it| {
-        let span = it.required("for", "how long the device answers nothing")?;
+        let span = it.required("for", "how long the disk stalls")?;
         let span = span.positive_duration()?;
         Some(DiskFaultKind::Stall { span })
     }),

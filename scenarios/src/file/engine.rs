@@ -94,7 +94,7 @@ fn field(setting: &Setting) -> Field<EngineOptions> {
             Field::new(name, about, form, move |it| Some(get(it)), set)
         }
     };
-    let refusal = |(other, word)| format!("it goes with `{other} = \"{word}\"`");
+    let refusal = |(other, word)| format!("it applies only with `{other} = \"{word}\"`");
     field.refusal = setting.goes_with.map(refusal);
     field
 }

@@ -60,7 +60,7 @@ const FAULTS: &[(&str, ReadFault)] = &[
     }),
     ("reorder", |it| {
         let struck = it.link().zip(it.chance());
-        let by = it.span("by", "how much longer a message takes that is held back")?;
+        let by = it.span("by", "how long a message is held back")?;
         let (link, per_million) = struck?;
         Some(Fault::Reorder {
             link,
@@ -74,7 +74,7 @@ const FAULTS: &[(&str, ReadFault)] = &[
     }),
     ("rate-limit", |it| {
         let link = it.link();
-        let bytes_per_second = it.field("bytes_per_second", "how much the link carries", read_rate);
+        let bytes_per_second = it.field("bytes_per_second", "the link's bandwidth", read_rate);
         let queue_bytes = read_queue_bytes(it.table);
         let (link, bytes_per_second) = link.zip(bytes_per_second)?;
         let rate = Rate {
@@ -84,7 +84,7 @@ const FAULTS: &[(&str, ReadFault)] = &[
         Some(Fault::RateLimit { link, rate })
     }),
     ("bursts", |it| {
-        const SHAPE: &str = "of a million messages, how many meet what the one before met";
+        const SHAPE: &str = "how many messages per million share the fate of the previous one";
         let link = it.link();
         let correlation = it.field("correlation_per_million", SHAPE, read_chance);
         let (link, correlation_per_million) = link.zip(correlation)?;
@@ -230,7 +230,7 @@ impl<'a> Reading<'_, 'a> {
     }
 
     fn chance(&self) -> Option<u32> {
-        self.field("per_million", "how many messages of a million", read_chance)
+        self.field("per_million", "how many messages per million", read_chance)
     }
 
     fn in_flight(&self) -> InFlight {
@@ -275,10 +275,10 @@ fn read_links(table: &Table<'_>, names: &Names, links_left: &mut usize) -> Optio
     };
     let Some(left) = links_left.checked_sub(from.len() * to.len()) else {
         let expected =
-            format!("at most {FAULT_LINKS_MAX} in a file; a partition says more at once");
+            format!("at most {FAULT_LINKS_MAX} in a file; a partition can cut many links at once");
         table.report(
             |problem| problem.expected(expected),
-            "with this fault the faults are about too many links",
+            "with this fault, the faults affect too many links",
         );
         return None;
     };

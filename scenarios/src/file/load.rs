@@ -100,7 +100,7 @@ pub(super) fn key_fields() -> Fields<Keys> {
             |keys| keys.distribution.clone().exponent().copied(),
             |keys, new| keys.distribution.exponent().into_iter().for_each(|it| *it = new)
         ), default: "`0.99`",
-            refusal: "these keys have none; it goes with `zipf`, `scattered` and `latest`";
+            refusal: "it applies only to `zipf`, `scattered` and `latest`";
         /// How the number is written, which decides how keys sort. `plain`: `k10` sorts before
         /// `k9`. `ordered`: with leading zeros, so `in-turn` writes in sorted order. `hashed`:
         /// consecutive keys sort far apart.
@@ -191,7 +191,10 @@ fn read_load_clients(
     names: &mut Names,
     clients: &mut Vec<Client>,
 ) -> String {
-    let name_value = table.required("name", "a name that its clients begin with");
+    let name_value = table.required(
+        "name",
+        "a name, which is also the prefix of its clients' names",
+    );
     let name = name_value
         .as_ref()
         .and_then(Value::name)
@@ -204,7 +207,7 @@ fn read_load_clients(
         let client_name = format!("{name}-{number}");
         let id = node_id(before + clients.len());
         if clients.len() >= CLIENTS_MAX {
-            let expected = format!("at most {CLIENTS_MAX} clients, those of all loads counted");
+            let expected = format!("at most {CLIENTS_MAX} clients, including those of all loads");
             table.report(
                 |problem| problem.expected(expected),
                 "there are too many clients",
@@ -218,7 +221,7 @@ fn read_load_clients(
             names.lost_one();
             if let Some(value) = &name_value {
                 let message = format!(
-                    "would call one of its clients {}, which is the name of something else",
+                    "would name one of its clients {}, which is already taken",
                     quoted(&client_name)
                 );
                 value.wrong(&message, |problem| problem.expected("another name"));
@@ -303,7 +306,7 @@ fn read_writes(
             refuse_data_types(value, protocol);
         }
         if deletes_percent > 0 && writes != Writes::Add {
-            value.out_of_place("there are `deletes_percent`, and only sets lose what they hold");
+            value.out_of_place("`deletes_percent` is set, but only sets support removal");
         }
     }
     Some(writes)

@@ -52,9 +52,9 @@ pub(super) fn read_messages(
 }
 
 fn read_name(table: &Table<'_>, protocol: Option<&Protocol>, names: &Names) -> Option<MessageName> {
-    let from = table.required("from", "the node that sends it");
+    let from = table.required("from", "the sending node");
     let from = from.and_then(|value| names.node(&value));
-    let to_value = table.required("to", "the node that is to get it");
+    let to_value = table.required("to", "the receiving node");
     let to = to_value.as_ref().and_then(|value| names.node(value));
     if let (Some(value), true) = (&to_value, from.is_some() && from == to) {
         value.wrong("is the same node as `from`", |problem| {
@@ -89,11 +89,11 @@ fn read_fate(table: &Table<'_>) -> Option<MessageFate> {
     let fate = table.kind("fate", FATES)?;
     let wants_by = matches!(fate, FateName::Delay | FateName::Duplicate);
     if let Some(by) = by.filter(|_| !wants_by) {
-        by.out_of_place("it goes with `delay` and `duplicate`");
+        by.out_of_place("it applies only to `delay` and `duplicate`");
     }
     let wants_until = matches!(fate, FateName::Hold);
     if let Some(until) = until.filter(|_| !wants_until) {
-        until.out_of_place("it goes with `hold`");
+        until.out_of_place("it applies only to `hold`");
     }
     let span = |field| {
         let value = table.required(field, "a duration such as \"5ms\"");

@@ -272,7 +272,7 @@ fn read_root(
     if let Some(schema) = schema {
         let version = schema.integer(1..=u64::from(u32::MAX))?;
         if version != SCHEMA {
-            let message = format!("is {version}, and this program reads {SCHEMA}");
+            let message = format!("is {version}, but this program reads {SCHEMA}");
             schema.wrong(&message, |problem| {
                 problem
                     .expected(format!("{SCHEMA}"))

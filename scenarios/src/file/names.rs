@@ -64,9 +64,7 @@ impl Names {
                 quoted(name),
                 earlier.kind()
             );
-            value.wrong(&message, |problem| {
-                problem.expected("a name that nothing else has")
-            });
+            value.wrong(&message, |problem| problem.expected("a unique name"));
             self.incomplete = true;
             return;
         }
@@ -184,7 +182,7 @@ impl Names {
         if members.is_none() && !self.incomplete && !self.strays.get() {
             value.wrong(
                 &format!("is {}, a site without nodes", quoted(site)),
-                |problem| problem.expected("a site where some node stands, or a node"),
+                |problem| problem.expected("a node, or a site with at least one node"),
             );
         }
         members.cloned()
@@ -212,11 +210,11 @@ impl Names {
         };
         let message = match named {
             Some(other) => format!("is {}, which is {}", quoted(name), other.kind()),
-            None => format!("is {}, and there is no such {kind}", quoted(name)),
+            None => format!("is {}, but there is no such {kind}", quoted(name)),
         };
         value.wrong(&message, |problem| {
             if fitting().next().is_none() {
-                return problem.expected(format!("a {kind}, and the file declares none"));
+                return problem.expected(format!("a {kind}, but the file declares none"));
             }
             problem
                 .expected(format!("a {kind}: {}", alternatives(fitting())))

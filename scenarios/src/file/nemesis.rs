@@ -95,11 +95,11 @@ fn read_name(table: &Table<'_>, index: usize, taken: &mut BTreeSet<String>) -> S
         None => default_name(index),
     };
     if !taken.insert(name.clone()) {
-        let message = format!("is {}, the name of a nemesis before it", quoted(&name));
+        let message = format!("is {}, the name of an earlier nemesis", quoted(&name));
         match stated {
             Some(value) => value.wrong(&message, |problem| problem.expected("another name")),
             None => table.report(
-                |problem| problem.expected("a name of its own"),
+                |problem| problem.expected("a unique name"),
                 &format!("without a name it {message}"),
             ),
         }
@@ -120,7 +120,7 @@ fn read_kinds(value: &Value<'_>) -> Option<Vec<&'static Kind>> {
     }
     let items = value.items("kinds of fault, by name", catalog.len())?;
     if items.is_empty() {
-        value.wrong("holds nothing", |problem| {
+        value.wrong("is empty", |problem| {
             problem.expected("at least one kind of fault, or \"all\"")
         });
         return None;
@@ -141,7 +141,7 @@ fn read_kinds(value: &Value<'_>) -> Option<Vec<&'static Kind>> {
 fn read_targets(value: &Value<'_>, names: &Names) -> Option<Vec<NodeId>> {
     let items = value.items("nodes or sites", usize::MAX)?;
     if items.is_empty() {
-        value.wrong("holds nothing", |problem| {
+        value.wrong("is empty", |problem| {
             problem.expected("at least one node or site")
         });
         return None;
@@ -168,9 +168,9 @@ fn read_range<T: PartialOrd + Copy + std::fmt::Display>(
     }
     let table = value.table("a range")?;
     let from = table
-        .required("from", "the least")
+        .required("from", "the minimum")
         .and_then(|value| read(&value));
-    let to = table.required("to", "the most");
+    let to = table.required("to", "the maximum");
     let most = to.as_ref().and_then(&read);
     table.finish();
     let (from, most) = (from?, most?);
@@ -178,7 +178,7 @@ fn read_range<T: PartialOrd + Copy + std::fmt::Display>(
         && let Some(to) = to
     {
         to.wrong(
-            &format!("is {most}, and the range begins at {from}"),
+            &format!("is {most}, but the range begins at {from}"),
             |problem| problem.expected(format!("at least {from}")),
         );
     }

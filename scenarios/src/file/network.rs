@@ -138,7 +138,7 @@ pub(super) fn read_ends(table: &Table<'_>, names: &Names) -> Option<Ends> {
             None
         }
         (Some(_), ..) => {
-            let message = "this says twice which link is meant";
+            let message = "this specifies the link twice";
             table.report(|problem| problem.expected(SHAPE), message);
             None
         }
@@ -265,7 +265,7 @@ fn read_points(table: &Table<'_>) -> Option<Vec<(u32, Span)>> {
                 let percent = |share: u32| f64::from(share) / 10_000.0;
                 format!("go from {} to {} percent", percent(*first), percent(*last))
             }
-            _ => "hold nothing".to_owned(),
+            _ => "are empty".to_owned(),
         };
         points.wrong(&message, |problem| {
             problem.expected(

@@ -41,8 +41,8 @@ pub(super) fn read(table: &Table<'_>, names: &Names, in_flight: InFlight) -> Opt
             let elsewhere = names.nodes().into_iter().filter(|id| !here.contains(id));
             let elsewhere: Vec<NodeId> = elsewhere.collect();
             if elsewhere.is_empty() {
-                site.wrong("is where all nodes stand", |problem| {
-                    problem.expected("a site with nodes elsewhere")
+                site.wrong("contains all nodes", |problem| {
+                    problem.expected("a site that leaves some nodes outside")
                 });
                 return None;
             }
@@ -54,7 +54,7 @@ pub(super) fn read(table: &Table<'_>, names: &Names, in_flight: InFlight) -> Opt
         _ => {
             table.report(
                 |problem| problem.expected("one of `sides`, `shape`, `site` and `blocked`"),
-                "this says twice who can't reach whom",
+                "this specifies the partition twice",
             );
             None
         }
@@ -80,14 +80,14 @@ pub(super) fn read_site_or_nodes(table: &Table<'_>, names: &Names) -> Option<Vec
         return read_places(&nodes, names);
     };
     if let Some(nodes) = table.optional("nodes") {
-        nodes.out_of_place("`site` says whom it strikes");
+        nodes.out_of_place("`site` already selects the nodes");
     }
     let replicas = names.replicas();
     let mut there = site_members(&site, names)?;
     there.retain(|id| replicas.contains(id));
     if there.is_empty() {
         site.wrong("is a site without replicas", |problem| {
-            problem.expected("a site where some replica stands")
+            problem.expected("a site with at least one replica")
         });
     }
     (!there.is_empty()).then_some(there)
@@ -106,7 +106,7 @@ fn read_places(value: &Value<'_>, names: &Names) -> Option<Vec<NodeId>> {
         );
     }
     if nodes.is_empty() {
-        value.wrong("names no node", |problem| problem.expected("one at least"));
+        value.wrong("names no node", |problem| problem.expected("at least one"));
         return None;
     }
     Some(nodes)
@@ -143,16 +143,18 @@ fn read_shape(
     let (shape, drawn) = chosen?;
     if nodes.len() < shape.nodes_min() {
         let message = format!(
-            "takes {} nodes, and here are {}",
+            "needs {} nodes, but there are {}",
             shape.nodes_min(),
             nodes.len()
         );
-        value.wrong(&message, |problem| problem.expected("a shape for so few"));
+        value.wrong(&message, |problem| {
+            problem.expected("a shape that needs fewer nodes")
+        });
         return None;
     }
     if let Some(alone) = alone {
         if shape != PartitionShape::IsolatedNode {
-            alone.out_of_place("it goes with the shape `isolated-node`");
+            alone.out_of_place("it applies only to the shape `isolated-node`");
         }
         return Some(Fault::isolate(names.node(&alone)?, nodes, in_flight));
     }
@@ -214,7 +216,7 @@ fn read_sides(value: &Value<'_>, names: &Names) -> Option<Vec<Vec<NodeId>>> {
                     None => nodes.push(node),
                     Some(earlier) if earlier == side => {}
                     Some(_) => member.wrong(&on_two_sides(&member), |problem| {
-                        problem.expected("each node on one side at most")
+                        problem.expected("each node on at most one side")
                     }),
                 }
             }

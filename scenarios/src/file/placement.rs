@@ -54,7 +54,7 @@ fn read_name(value: &Value<'_>, before: &[Partition]) -> Option<String> {
     let name = value.name()?;
     if before.iter().any(|partition| partition.name == name) {
         let message = format!("is {}, which another partition has", quoted(name));
-        value.wrong(&message, |problem| problem.expected("a name of its own"));
+        value.wrong(&message, |problem| problem.expected("a unique name"));
         return None;
     }
     Some(name.to_owned())
@@ -64,11 +64,11 @@ fn read_name(value: &Value<'_>, before: &[Partition]) -> Option<String> {
 fn read_from(table: &Table<'_>, before: Option<&Partition>) -> String {
     let Some(before) = before else {
         if let Some(value) = table.optional("from") {
-            value.out_of_place("the first partition begins with the first of all keys");
+            value.out_of_place("the first partition always begins at the lowest key");
         }
         return String::new();
     };
-    let value = table.required("from", "the first of its keys");
+    let value = table.required("from", "its first key");
     let Some(from) = value.as_ref().and_then(|value| value.text(KEY_BYTES_MAX)) else {
         return before.from.clone();
     };
@@ -76,7 +76,7 @@ fn read_from(table: &Table<'_>, before: Option<&Partition>) -> String {
         && let Some(value) = value
     {
         let message = format!(
-            "is {}, where another partition begins or has begun",
+            "is {}, which is not after the start of the previous partition",
             quoted(from)
         );
         value.wrong(&message, |problem| {
@@ -94,7 +94,7 @@ fn read_replicas(value: &Value<'_>, before: &[Partition], names: &Names) -> Opti
         if is_placed {
             let name = quoted(item.name().unwrap_or_default());
             item.wrong(
-                &format!("names {name}, which is in a partition already"),
+                &format!("names {name}, which is already in a partition"),
                 |problem| problem.expected("each replica once"),
             );
             return None;
@@ -102,7 +102,7 @@ fn read_replicas(value: &Value<'_>, before: &[Partition], names: &Names) -> Opti
         replicas.push(id);
     }
     if replicas.is_empty() {
-        value.wrong("holds nothing", |problem| {
+        value.wrong("is empty", |problem| {
             problem.expected("at least one replica, the leader")
         });
         return None;

@@ -286,7 +286,7 @@ impl<'a> Value<'a> {
         self.problems.report(|| {
             Problem::new(
                 self.key_span.clone(),
-                format!("`{}` has no place here: {why}", self.field),
+                format!("`{}` is not allowed here: {why}", self.field),
             )
         });
     }
@@ -341,7 +341,7 @@ impl<'a> Value<'a> {
     pub(crate) fn text(&self, bytes_max: usize) -> Option<&'a str> {
         self.can_be(|| Shape::Text);
         let Some(text) = self.value.get_ref().as_str() else {
-            self.wrong_type("a text in quotes");
+            self.wrong_type("a quoted string");
             return None;
         };
         if text.len() > bytes_max {
@@ -571,7 +571,7 @@ impl<'a> Value<'a> {
 /// A value as it was found, for a message: `the integer 5`.
 fn describe(value: &DeValue<'_>) -> String {
     match value {
-        DeValue::String(text) => format!("the text {}", quoted(text)),
+        DeValue::String(text) => format!("the string {}", quoted(text)),
         DeValue::Integer(integer) => format!("the integer {}", short_number(&integer.to_string())),
         DeValue::Float(float) => format!("the number {}", short_number(float.as_str())),
         DeValue::Boolean(boolean) => format!("the boolean {boolean}"),

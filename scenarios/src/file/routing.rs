@@ -70,7 +70,7 @@ pub(super) fn read(value: &Value<'_>, replica_count: usize) -> Option<Routing> {
         false => value.one_of(STRATEGIES)?,
     };
     if routing != Routing::Leader && replica_count == 1 {
-        value.wrong("sends reads to followers, and there are none", |problem| {
+        value.wrong("sends reads to followers, but there are none", |problem| {
             problem.expected("`leader`, or a second replica")
         });
     }
@@ -130,8 +130,10 @@ fn read_guard(table: &Table<'_>, standard: Guard) -> Guard {
             let ask_every = table.or("ask_every", tenth, |value| {
                 let every = value.positive_duration()?;
                 if every >= lag_max {
-                    value.wrong("is no shorter than `lag_max`", |problem| {
-                        problem.expected("less, or no follower is ever known to be so fresh")
+                    value.wrong("is not shorter than `lag_max`", |problem| {
+                        problem.expected(
+                            "a shorter time, or no follower will ever be known to be fresh enough",
+                        )
                     });
                 }
                 Some(every)

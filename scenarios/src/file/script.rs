@@ -51,7 +51,7 @@ pub(super) fn read_steps(
     };
     for table in root.tables("step", "a step", STEPS_MAX) {
         if script.steps.len() >= STEPS_MAX {
-            let expected = format!("at most {STEPS_MAX}, repetitions counted");
+            let expected = format!("at most {STEPS_MAX}, including repetitions");
             table.report(|it| it.expected(expected), "there are too many steps");
             break;
         }
@@ -95,7 +95,7 @@ impl<'a> Script<'a, '_> {
             // It is about a table, as the statement says.
             Some("execute") => None,
             None if table.has("statement") => None,
-            _ => table.required("key", "a text in quotes"),
+            _ => table.required("key", "a quoted string"),
         };
         let text = key.as_ref();
         let text = text.and_then(|value| value.text(KEY_BYTES_MAX));
@@ -116,7 +116,7 @@ impl<'a> Script<'a, '_> {
             && matches!(function, Some(Function::Create(_)))
             && asked.is_some_and(|id| !names.replicas().contains(&id))
         {
-            value.out_of_place("an outside store gives no numbers");
+            value.out_of_place("an outside store does not assign numbers");
         }
         let level = self.levels.read(table);
         let takes = table.or("takes", Span::ZERO, |value| {
@@ -159,10 +159,10 @@ impl<'a> Script<'a, '_> {
     /// Reads how long a replica is at a read.
     fn read_takes(&self, value: &Value<'_>, function: Option<&Function>) -> Option<Span> {
         if !matches!(function, None | Some(Function::Read)) {
-            value.out_of_place("only a get can take so long");
+            value.out_of_place("only a get can be a long read");
         } else if self.refuses(Ability::LongReads) {
             let able = who_can(Ability::LongReads);
-            value.out_of_place(&format!("only replicas of {able} read for long"));
+            value.out_of_place(&format!("only {able} supports long reads"));
         }
         value.duration()
     }
@@ -172,7 +172,7 @@ impl<'a> Script<'a, '_> {
         table.or("name", String::new(), |value| {
             let name = value.name()?;
             if name == PREVIOUS || self.labels.insert(name.to_owned(), last).is_some() {
-                let message = format!("is {}, which means another step already", quoted(name));
+                let message = format!("is {}, which already refers to another step", quoted(name));
                 value.wrong(&message, |problem| {
                     problem.expected("a name that no other step has")
                 });
@@ -191,7 +191,7 @@ impl<'a> Script<'a, '_> {
         let left = STEPS_MAX.saturating_sub(self.steps.len()).max(1);
         let Some(times_value) = table.optional("times") else {
             if let Some(every) = table.optional("every") {
-                every.out_of_place("it goes with `times`, for a step that is repeated");
+                every.out_of_place("it applies only to a step that is repeated with `times`");
             }
             return (1, Span::ZERO);
         };
@@ -205,7 +205,9 @@ impl<'a> Script<'a, '_> {
         if let When::At(at) = when {
             let last = at + every.saturating_mul(times - 1);
             if last >= self.duration && at < self.duration {
-                let message = format!("makes the last one begin at {last}, after the end");
+                let message = format!(
+                    "makes the last repetition begin at {last}, after the scenario has ended"
+                );
                 times_value.wrong(&message, |problem| {
                     problem.expected(format!("all of them before {}", self.duration))
                 });
@@ -221,7 +223,7 @@ impl<'a> Script<'a, '_> {
         match (at, after) {
             (Some(at), None) => {
                 if let Some(delay) = delay {
-                    delay.out_of_place("it goes with `after`; a step with `at` begins then");
+                    delay.out_of_place("it applies only with `after`, not with `at`");
                 }
                 When::At(read_moment(&at, self.duration).unwrap_or(Span::ZERO))
             }
@@ -230,7 +232,7 @@ impl<'a> Script<'a, '_> {
                 delay: delay.and_then(|it| it.duration()).unwrap_or(Span::ZERO),
             },
             (Some(_), Some(_)) => {
-                let message = "the step says both `at` and `after`";
+                let message = "the step has both `at` and `after`";
                 table.report(|problem| problem.expected(SHAPE), message);
                 When::At(Span::ZERO)
             }
@@ -246,7 +248,7 @@ impl<'a> Script<'a, '_> {
         let name = value.name()?;
         if name == PREVIOUS {
             if self.steps.is_empty() {
-                value.wrong("is `previous`, and this is the first step", |problem| {
+                value.wrong("is `previous`, but this is the first step", |problem| {
                     problem.expected("`at` for the first step")
                 });
             }
@@ -254,7 +256,7 @@ impl<'a> Script<'a, '_> {
         }
         let found = self.labels.get(name).copied();
         if found.is_none() {
-            let message = format!("is {}, and no earlier step has that name", quoted(name));
+            let message = format!("is {}, but no earlier step has that name", quoted(name));
             value.wrong(&message, |problem| {
                 let known = self.labels.keys().map(String::as_str).chain([PREVIOUS]);
                 problem
@@ -277,7 +279,7 @@ impl<'a> Script<'a, '_> {
             };
             if !creates(name) {
                 let message = format!(
-                    "has {}, and no earlier step of that name creates anything",
+                    "has {}, but no earlier `create` step has that name",
                     quoted(name)
                 );
                 let known = self
@@ -287,7 +289,7 @@ impl<'a> Script<'a, '_> {
                     .filter(|it| creates(it));
                 value.wrong(&message, |problem| {
                     problem
-                        .expected("in braces the `name` of a step above that does `create`")
+                        .expected("the `name` of an earlier `create` step, in braces")
                         .did_you_mean(nearest(name, known))
                 });
             }
@@ -340,7 +342,7 @@ impl<'a> Script<'a, '_> {
                 quoted(load)
             );
             value.wrong(&message, |problem| {
-                problem.expected("a value that no load makes")
+                problem.expected("a value that no load generates")
             });
         }
         let family = self.protocol.map(Protocol::family);
@@ -361,7 +363,7 @@ impl<'a> Script<'a, '_> {
             if self.refuses(Ability::CompareAndSet) {
                 let field = table.optional("do").expect("it was just read");
                 let able = who_can(Ability::CompareAndSet);
-                field.out_of_place(&format!("only {able} compares before it writes"));
+                field.out_of_place(&format!("only {able} supports compare-and-set"));
             }
             return Some(Function::CompareAndSet {
                 expected: expected.map(Into::into),
@@ -371,7 +373,7 @@ impl<'a> Script<'a, '_> {
         if self.refuses(Ability::Numbers) {
             let field = table.optional("do").expect("it was just read");
             let able = who_can(Ability::Numbers);
-            field.out_of_place(&format!("only {able} gives numbers"));
+            field.out_of_place(&format!("only {able} assigns numbers"));
         }
         Some(Function::Create(text.into()))
     }

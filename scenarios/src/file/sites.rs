@@ -172,7 +172,7 @@ pub(super) fn read_matrix(table: &Table<'_>, names: &Names) -> Option<Matrix> {
     let table = value.table("a matrix of delays")?;
     let sites = table.required("sites", "an array of sites");
     let sites = sites.and_then(|value| read_sites(&value, names));
-    let rows = table.required("delays", "a row for each site, with the way to each site");
+    let rows = table.required("delays", "a row for each site, with the delay to each site");
     let rows = rows
         .zip(sites.as_ref())
         .and_then(|(rows, sites)| read_rows(&rows, sites.len()));

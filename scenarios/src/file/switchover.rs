@@ -25,9 +25,9 @@ pub(super) fn read_switchovers(
                 "the leader never changes",
             );
         }
-        let at = table.required("at", "when, such as \"1s\"");
+        let at = table.required("at", "a time, such as \"1s\"");
         let at = at.and_then(|value| read_moment(&value, duration));
-        let to = table.required("to", "the replica that is to lead");
+        let to = table.required("to", "the replica that takes over");
         let to = to.and_then(|value| {
             let id = names.replica(&value)?;
             let replica = replicas.get(id.index()).filter(|it| !it.may_lead);

@@ -80,7 +80,7 @@ fn joins_at(table: &Table<'_>, at: Span, until: Option<Span>) -> (Span, Option<S
     if at == Span::ZERO && table.has("at") {
         table.report(
             |problem| problem.expected("`at`, later than the beginning"),
-            "all nodes are there from the beginning, but for those that join later",
+            "nodes are present from the start unless they join later",
         );
     }
     (Span::ZERO, Some(at))
@@ -90,7 +90,7 @@ fn read_until(value: &Value<'_>, at: Span, duration: Span) -> Option<Span> {
     let until = value.duration()?;
     if until <= at {
         value.wrong(
-            &format!("is {until}, and the fault begins at {at}"),
+            &format!("is {until}, but the fault begins at {at}"),
             |problem| problem.expected("a later time"),
         );
     } else if until > duration {
@@ -98,7 +98,7 @@ fn read_until(value: &Value<'_>, at: Span, duration: Span) -> Option<Span> {
         value.wrong(&message, |problem| {
             problem
                 .expected(format!("at most the scenario's duration, {duration}"))
-                .help("leave it out: what holds at the end is lifted for healing")
+                .help("leave it out: faults that are still active at the end are lifted")
         });
     }
     Some(until)
@@ -125,7 +125,7 @@ pub(super) fn read_expectations(
         }
         let check = table.optional("check");
         if check.is_none() && (table.has("at_least") || table.has("at_most")) {
-            table.required("measure", "what has these bounds, such as \"lag-time\"");
+            table.required("measure", "the name of a measure, such as \"lag-time\"");
             continue;
         }
         if check.is_none() {
@@ -149,7 +149,7 @@ pub(super) fn read_expectations(
         if all.iter().any(|other| is_same(&other)) {
             let label = terms.label(entry.name);
             check.wrong(
-                &format!("is `{label}`, which is expected already"),
+                &format!("is `{label}`, which already has an expectation"),
                 |problem| problem.expected("each check once on the same terms"),
             );
         }
@@ -304,10 +304,10 @@ fn read_model(value: &Value<'_>, doings: &[Doing]) -> Option<Model> {
         let fitting = models::CATALOG.iter().filter(fits).map(|entry| entry.name);
         let expected = match fitting.clone().next() {
             Some(_) => format!("a model that fits: {}", alternatives(fitting)),
-            None => "another check: no model knows all that clients do here".to_owned(),
+            None => "another check, because no model supports all of these operations".to_owned(),
         };
         let message = format!(
-            "is {}, which has no {}, and {} does that",
+            "is {}, which has no {}, but {} uses that operation",
             quoted(entry.name),
             doing.function,
             doing.who

@@ -130,7 +130,7 @@ fn what_is_no_header_is_refused_in_words() {
         (r#"{"kind":"trace","schema":1}"#, "not the header"),
         (
             &good.replace("\"schema\":1", "\"schema\":2"),
-            "schema 2, and this program reads schema 1",
+            "schema 2, but this program reads schema 1",
         ),
         (
             &good.replace("\"until\":\"all\"", "\"until\":\"later\""),

@@ -150,7 +150,7 @@ fn mistakes_in_a_change_are_reported_at_their_line() {
             "no such node",
         ),
         ("", 7, "what to do"),
-        ("set = []\nlift = {}", 7, "several things"),
+        ("set = []\nlift = {}", 7, "more than one action"),
     ] {
         let text = format!("{}[[change]]\nat = '5ms'\n{fields}", start.variant.text());
         let errors = file::parse("test.toml", &text).unwrap_err();

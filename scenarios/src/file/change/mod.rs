@@ -126,7 +126,10 @@ pub(super) fn read_changes(
                 None
             }
             _ => {
-                table.report(|it| it.expected(expected), "the change does several things");
+                table.report(
+                    |it| it.expected(expected),
+                    "the change has more than one action",
+                );
                 None
             }
         };

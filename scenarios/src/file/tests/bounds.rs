@@ -70,7 +70,7 @@ fn an_unknown_measure() {
 fn a_measure_of_a_replica_without_one_and_without_bounds() {
     let text = with_bound("measure = \"stalls\"\nnod = \"l\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:55:1: error: the expectation says no bound
+    small.toml:55:1: error: the expectation has no bound
        |
     55 | [[expect]]
        | ^^^^^^^^^^ expected `at_least`, `at_most`, or both
@@ -119,7 +119,7 @@ fn bounds_that_nothing_can_keep() {
     small.toml:59:11: error: `at_most` is less than `at_least`
        |
     59 | at_most = 0.6
-       |           ^^^ expected a number that is not less
+       |           ^^^ expected a number no smaller than `at_least`
     "#);
 }
 
@@ -135,7 +135,7 @@ fn a_measure_of_a_client_or_of_an_unknown_load() {
     57 | node = "phone"
        |        ^^^^^^^ expected a replica: `f1` or `l`
 
-    small.toml:62:8: error: `load` is `reader`, and there is no such load
+    small.toml:62:8: error: `load` is `reader`, but there is no such load
        |
     62 | load = "reader"
        |        ^^^^^^^^ expected `readers`
@@ -151,12 +151,12 @@ fn a_measure_and_a_check_at_once() {
         "measure = \"stalls\"\nnode = \"l\"\nat_most = 2\ncheck = \"durability\"\nverdict = \"holds\"",
     );
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:55:1: error: `check` has no place here: a measure has bounds: `at_least`, `at_most`
+    small.toml:55:1: error: `check` is not allowed here: a measure takes `at_least` and `at_most` instead
        |
     55 | check = "durability"
        | ^^^^^
 
-    small.toml:56:1: error: `verdict` has no place here: a measure has bounds: `at_least`, `at_most`
+    small.toml:56:1: error: `verdict` is not allowed here: a measure takes `at_least` and `at_most` instead
        |
     56 | verdict = "holds"
        | ^^^^^^^

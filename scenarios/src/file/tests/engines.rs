@@ -95,7 +95,7 @@ fn a_setting_out_of_its_bounds() {
 fn a_setting_of_another_policy() {
     let text = with_engine("engine = { kind = \"lsm\", compaction = \"never\", level0_runs = 2 }");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:8:48: error: `level0_runs` has no place here: it goes with `compaction = "levelled"`
+    small.toml:8:48: error: `level0_runs` is not allowed here: it applies only with `compaction = "levelled"`
       |
     8 | engine = { kind = "lsm", compaction = "never", level0_runs = 2 }
       |                                                ^^^^^^^^^^^

@@ -62,7 +62,7 @@ fn a_replica_without_a_partition() {
 fn a_replica_in_two_partitions() {
     let text = with(&BOTH.replace("[\"l\"]", "[\"l\", \"f1\"]"));
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:61:18: error: `replicas` names `f1`, which is in a partition already
+    small.toml:61:18: error: `replicas` names `f1`, which is already in a partition
        |
     61 | replicas = ["l", "f1"]
        |                  ^^^^ expected each replica once
@@ -76,9 +76,9 @@ fn partitions_out_of_order_and_of_one_name() {
     small.toml:59:8: error: `name` is `early`, which another partition has
        |
     59 | name = "early"
-       |        ^^^^^^^ expected a name of its own
+       |        ^^^^^^^ expected a unique name
 
-    small.toml:60:8: error: `from` is ``, where another partition begins or has begun
+    small.toml:60:8: error: `from` is ``, which is not after the start of the previous partition
        |
     60 | from = ""
        |        ^^ expected partitions in the order of their keys
@@ -89,7 +89,7 @@ fn partitions_out_of_order_and_of_one_name() {
 fn partitions_and_one_leader() {
     let text = format!("{SMALL}{BOTH}");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:8:1: error: `leader` has no place here: each [[partition]] is led by its first replica
+    small.toml:8:1: error: `leader` is not allowed here: each [[partition]] is led by its first replica
       |
     8 | leader = "l"
       | ^^^^^^

@@ -644,7 +644,7 @@ fn a_key_may_hold_the_number_that_an_earlier_step_was_given() {
     assert_eq!(read(&written), scenario, "{written}");
     let wrong = told(&text.replace("{anna}", "{ana}"));
     assert!(
-        wrong.contains("has `ana`, and no earlier step of that name creates anything"),
+        wrong.contains("has `ana`, but no earlier `create` step has that name"),
         "{wrong}"
     );
     assert!(wrong.contains("did you mean `anna`?"), "{wrong}");

@@ -89,7 +89,7 @@ fn a_read_may_take_long_and_a_follower_wait_for_it_or_not() {
 fn a_write_that_takes_long() {
     let text = small_with("do = \"put\"", "do = \"put\"\ntakes = \"2s\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:35:1: error: `takes` has no place here: only a get can take so long
+    small.toml:35:1: error: `takes` is not allowed here: only a get can be a long read
        |
     35 | takes = "2s"
        | ^^^^^
@@ -103,7 +103,7 @@ fn a_follower_that_is_late_on_purpose_and_held_up() {
         "apply = { delay = \"1s\", long_reads = \"hold-apply\" }",
     );
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:22:9: error: a follower that is late on purpose is not held up by those who read for long
+    small.toml:22:9: error: a follower with a `delay` cannot also pause for long reads
        |
     22 | apply = { delay = "1s", long_reads = "hold-apply" }
        |         ^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^^ expected no `delay`, or `long_reads = "snapshot"`
@@ -178,7 +178,7 @@ fn an_upstream_where_the_leader_is_elected() {
     let line = "election = { timeout = \"500ms\" }";
     let text = with(line, "upstream = \"f1\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:22:1: error: `upstream` has no place here: it requires a single leader that never changes
+    small.toml:22:1: error: `upstream` is not allowed here: it requires a single leader that never changes
        |
     22 | upstream = "f1"
        | ^^^^^^^^

@@ -97,9 +97,9 @@ fn a_setting_of_another_strategy() {
 fn a_cap_that_no_follower_can_keep() {
     let said = "{ strategy = \"lag-cap\", lag_max = \"40ms\", ask_every = \"50ms\" }";
     insta::assert_snapshot!(wrong(said), @r#"
-    small.toml:9:65: error: `ask_every` is no shorter than `lag_max`
+    small.toml:9:65: error: `ask_every` is not shorter than `lag_max`
       |
     9 | routing = { strategy = "lag-cap", lag_max = "40ms", ask_every = "50ms" }
-      |                                                                 ^^^^^^ expected less, or no follower is ever known to be so fresh
+      |                                                                 ^^^^^^ expected a shorter time, or no follower will ever be known to be fresh enough
     "#);
 }

@@ -224,6 +224,6 @@ fn who_leads_first_may_lead() {
 fn a_chain_has_nobody_who_must_not_lead() {
     let text = with_follower_that_must_not_lead("").replace("\"single-leader\"", "\"chain\"");
     let told = told(&text);
-    let why = "`may_lead` has no place here: a chain has no leader";
+    let why = "`may_lead` is not allowed here: a chain has no leader";
     assert!(told.contains(why), "{told}");
 }

@@ -79,11 +79,11 @@ fn what_is_wrong_with_statements_is_told_where_they_stand() {
         ),
         (
             changed("clients = 2", "reads_percent = 10"),
-            "`reads_percent` has no place here: the load executes its `statements`",
+            "`reads_percent` is not allowed here: the load executes its `statements`",
         ),
         (
             told(&single_leader),
-            "`statement` has no place here: statements require the protocol `tables`",
+            "`statement` is not allowed here: statements require the protocol `tables`",
         ),
     ] {
         assert!(told.contains(expected), "{told}");

@@ -64,11 +64,11 @@ fn chances_rates_and_times_of_link_faults_have_their_bounds() {
 fn settings_of_links_that_nothing_comes_of_are_told() {
     wrong_network(
         "queue_bytes = 5",
-        &["`queue_bytes` has no place here: nothing waits: there is no `rate_bytes_per_second`"],
+        &["`queue_bytes` is not allowed here: nothing waits: there is no `rate_bytes_per_second`"],
     );
     wrong_network(
         "reorder_by = \"5ms\"",
-        &["`reorder_by` has no place here: no message is held back"],
+        &["`reorder_by` is not allowed here: no message is held back"],
     );
     wrong_network(
         "duplicate_per_million = -1",
@@ -109,13 +109,13 @@ fn partitions_say_once_who_is_parted_and_have_nodes_enough() {
     wrong_fault(
         "kind = \"partition\"\nshape = \"halves\"\nsite = \"us\"",
         &[
-            "this says twice who can't reach whom",
+            "this specifies the partition twice",
             "one of `sides`, `shape`, `site` and `blocked`",
         ],
     );
     wrong_fault(
         "kind = \"partition\"\nshape = \"bridge\"",
-        &["`shape` takes 3 nodes, and here are 2"],
+        &["`shape` needs 3 nodes, but there are 2"],
     );
     wrong_fault(
         "kind = \"partition\"\nshape = \"halfs\"",
@@ -126,7 +126,7 @@ fn partitions_say_once_who_is_parted_and_have_nodes_enough() {
     );
     wrong_fault(
         "kind = \"partition\"\nshape = \"halves\"\nnode = \"l\"",
-        &["`node` has no place here: it goes with the shape `isolated-node`"],
+        &["`node` is not allowed here: it applies only to the shape `isolated-node`"],
     );
     wrong_fault(
         "kind = \"partition\"\nblocked = []",

@@ -56,7 +56,7 @@ fn a_delay_that_does_not_say_how_long() {
 #[test]
 fn a_field_that_goes_with_another_fate() {
     insta::assert_snapshot!(told(&with("\"delay\"", "\"lose\"")), @r#"
-    small.toml:61:1: error: `by` has no place here: it goes with `delay` and `duplicate`
+    small.toml:61:1: error: `by` is not allowed here: it applies only to `delay` and `duplicate`
        |
     61 | by = "2s"
        | ^^
@@ -83,12 +83,12 @@ fn a_message_that_says_nothing() {
     small.toml:55:1: error: a message lacks the field `from`
        |
     55 | [[message]]
-       | ^^^^^^^^^^^ expected `from`, the node that sends it
+       | ^^^^^^^^^^^ expected `from`, the sending node
 
     small.toml:55:1: error: a message lacks the field `to`
        |
     55 | [[message]]
-       | ^^^^^^^^^^^ expected `to`, the node that is to get it
+       | ^^^^^^^^^^^ expected `to`, the receiving node
 
     small.toml:55:1: error: a message lacks the field `kind`
        |

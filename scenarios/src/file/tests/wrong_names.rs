@@ -37,7 +37,7 @@ fn an_unknown_engine() {
 fn an_unknown_node() {
     let text = small_with("node = \"f1\"", "node = \"f2\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:49:8: error: `node` is `f2`, and there is no such node
+    small.toml:49:8: error: `node` is `f2`, but there is no such node
        |
     49 | node = "f2"
        |        ^^^^ expected a node: `f1`, `l`, `phone`, `readers-1` or `readers-2`
@@ -50,7 +50,7 @@ fn an_unknown_node() {
 fn an_unknown_site() {
     let text = small_with("site = \"us\"", "site = \"usa\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:17:8: error: `site` is `usa`, and there is no such site
+    small.toml:17:8: error: `site` is `usa`, but there is no such site
        |
     17 | site = "usa"
        |        ^^^^^ expected a site: `eu` or `us`
@@ -63,7 +63,7 @@ fn an_unknown_site() {
 fn an_unknown_client() {
     let text = small_with("client = \"phone\"", "client = \"fone\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:33:10: error: `client` is `fone`, and there is no such scripted client
+    small.toml:33:10: error: `client` is `fone`, but there is no such scripted client
        |
     33 | client = "fone"
        |          ^^^^^^ expected a scripted client: `phone`
@@ -112,7 +112,7 @@ fn an_unknown_fault() {
 fn a_client_for_a_replica() {
     let text = small_with("leader = \"l\"", "leader = \"phone\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:8:10: error: `leader` is `phone`, and there is no such replica
+    small.toml:8:10: error: `leader` is `phone`, but there is no such replica
       |
     8 | leader = "phone"
       |          ^^^^^^^ expected a replica: `f1` or `l`
@@ -159,7 +159,7 @@ fn a_name_given_twice() {
     small.toml:16:8: error: `name` is `l`, which is already the name of a replica
        |
     16 | name = "l"
-       |        ^^^ expected a name that nothing else has
+       |        ^^^ expected a unique name
     "#);
 }
 
@@ -178,7 +178,7 @@ fn a_name_that_is_none() {
 fn a_load_that_takes_a_name() {
     let text = small_with("name = \"phone\"", "name = \"readers-2\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:39:8: error: `name` would call one of its clients `readers-2`, which is the name of something else
+    small.toml:39:8: error: `name` would name one of its clients `readers-2`, which is already taken
        |
     39 | name = "readers"
        |        ^^^^^^^^^ expected another name
@@ -213,7 +213,7 @@ fn no_cluster() {
 fn replicas_said_twice() {
     let text = small_with("leader = \"l\"", "replicas = 3");
     insta::assert_snapshot!(told(&text), @"
-    small.toml:8:1: error: `replicas` has no place here: the file has a [[node]] for each replica
+    small.toml:8:1: error: `replicas` is not allowed here: the file has a [[node]] for each replica
       |
     8 | replicas = 3
       | ^^^^^^^^
@@ -224,7 +224,7 @@ fn replicas_said_twice() {
 fn followers_where_there_are_none() {
     let text = small_with("[[node]]\nname = \"f1\"\nsite = \"us\"\n", "");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:9:11: error: `routing` sends reads to followers, and there are none
+    small.toml:9:11: error: `routing` sends reads to followers, but there are none
       |
     9 | routing = "any-follower"
       |           ^^^^^^^^^^^^^^ expected `leader`, or a second replica
@@ -232,9 +232,9 @@ fn followers_where_there_are_none() {
     small.toml:20:18: error: `between` is `us`, a site without nodes
        |
     20 | between = ["eu", "us"]
-       |                  ^^^^ expected a site where some node stands, or a node
+       |                  ^^^^ expected a node, or a site with at least one node
 
-    small.toml:46:8: error: `node` is `f1`, and there is no such node
+    small.toml:46:8: error: `node` is `f1`, but there is no such node
        |
     46 | node = "f1"
        |        ^^^^ expected a node: `l`, `phone`, `readers-1` or `readers-2`
@@ -248,6 +248,6 @@ fn a_site_without_nodes() {
     small.toml:22:18: error: `between` is `us`, a site without nodes
        |
     22 | between = ["eu", "us"]
-       |                  ^^^^ expected a site where some node stands, or a node
+       |                  ^^^^ expected a node, or a site with at least one node
     "#);
 }

@@ -62,7 +62,7 @@ fn a_word_that_is_not_all() {
 #[test]
 fn a_range_that_ends_before_it_begins() {
     insta::assert_snapshot!(told_with("to = \"1s\"", "to = \"5ms\""), @r#"
-    small.toml:58:31: error: `to` is 5 ms, and the range begins at 10 ms
+    small.toml:58:31: error: `to` is 5 ms, but the range begins at 10 ms
        |
     58 | lasts = { from = "10ms", to = "5ms" }
        |                               ^^^^^ expected at least 10 ms
@@ -95,7 +95,7 @@ fn more_faults_than_a_run_may_have() {
 fn a_target_that_does_not_exist() {
     let old = "lasts = ";
     insta::assert_snapshot!(told_with(old, "targets = [\"f2\"]\nlasts = "), @r#"
-    small.toml:58:12: error: `targets` is `f2`, and there is no such node or site
+    small.toml:58:12: error: `targets` is `f2`, but there is no such node or site
        |
     58 | targets = ["f2"]
        |            ^^^^ expected a node or site: `eu`, `f1`, `l`, `phone`, `readers-1`, `readers-2` or `us`
@@ -108,7 +108,7 @@ fn a_target_that_does_not_exist() {
 fn two_nemeses_of_one_name() {
     let second = NEMESIS.replace("faults", "name = \"nemesis-1\"\nfaults");
     insta::assert_snapshot!(told(&format!("{SMALL}{NEMESIS}{second}")), @r#"
-    small.toml:61:8: error: `name` is `nemesis-1`, the name of a nemesis before it
+    small.toml:61:8: error: `name` is `nemesis-1`, the name of an earlier nemesis
        |
     61 | name = "nemesis-1"
        |        ^^^^^^^^^^^ expected another name

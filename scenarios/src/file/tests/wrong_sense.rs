@@ -7,7 +7,7 @@ use crate::file::parse;
 fn an_end_before_the_beginning() {
     let text = small_with("until = \"600ms\"", "until = \"50ms\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:47:9: error: `until` is 50 ms, and the fault begins at 100 ms
+    small.toml:47:9: error: `until` is 50 ms, but the fault begins at 100 ms
        |
     47 | until = "50ms"
        |         ^^^^^^ expected a later time
@@ -23,7 +23,7 @@ fn an_end_after_the_end() {
     47 | until = "3s"
        |         ^^^^ expected at most the scenario's duration, 2 s
        |
-       = help: leave it out: what holds at the end is lifted for healing
+       = help: leave it out: faults that are still active at the end are lifted
     "#);
 }
 
@@ -53,7 +53,7 @@ fn a_step_at_no_time() {
 fn a_step_after_itself() {
     let text = small_with("at = \"10ms\"", "after = \"previous\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:32:9: error: `after` is `previous`, and this is the first step
+    small.toml:32:9: error: `after` is `previous`, but this is the first step
        |
     32 | after = "previous"
        |         ^^^^^^^^^^ expected `at` for the first step
@@ -64,7 +64,7 @@ fn a_step_after_itself() {
 fn a_step_after_a_later_one() {
     let text = small_with("at = \"10ms\"", "after = \"writ\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:32:9: error: `after` is `writ`, and no earlier step has that name
+    small.toml:32:9: error: `after` is `writ`, but no earlier step has that name
        |
     32 | after = "writ"
        |         ^^^^^^ expected `previous`, or the `name` of a step above
@@ -77,7 +77,7 @@ fn a_step_after_an_unknown_one() {
         "{SMALL}[[step]]\nafter = \"wriet\"\nclient = \"phone\"\ndo = \"get\"\nkey = \"x\"\n"
     );
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:55:9: error: `after` is `wriet`, and no earlier step has that name
+    small.toml:55:9: error: `after` is `wriet`, but no earlier step has that name
        |
     55 | after = "wriet"
        |         ^^^^^^^ expected `previous`, or the `name` of a step above
@@ -90,7 +90,7 @@ fn a_step_after_an_unknown_one() {
 fn a_step_after_and_at() {
     let text = small_with("at = \"10ms\"", "at = \"10ms\"\nafter = \"previous\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:30:1: error: the step says both `at` and `after`
+    small.toml:30:1: error: the step has both `at` and `after`
        |
     30 | [[step]]
        | ^^^^^^^^ expected `at = "10ms"`, or `after = "previous"`
@@ -101,7 +101,7 @@ fn a_step_after_and_at() {
 fn a_value_for_a_get() {
     let text = small_with("do = \"put\"", "do = \"get\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:36:1: error: `value` has no place here: a get and a delete have no value
+    small.toml:36:1: error: `value` is not allowed here: a get and a delete have no value
        |
     36 | value = "1"
        | ^^^^^
@@ -139,7 +139,7 @@ fn a_value_that_a_load_may_write() {
     small.toml:36:9: error: `value` is `readers-17...`, which the load `readers` may write
        |
     36 | value = "readers-17..."
-       |         ^^^^^^^^^^^^^^^ expected a value that no load makes
+       |         ^^^^^^^^^^^^^^^ expected a value that no load generates
     "#);
 }
 
@@ -147,7 +147,7 @@ fn a_value_that_a_load_may_write() {
 fn a_repeated_put() {
     let text = small_with("value = \"1\"", "value = \"1\"\ntimes = 2\nevery = \"1ms\"");
     insta::assert_snapshot!(told(&text), @"
-    small.toml:37:1: error: `times` has no place here: a repeated put would write one value twice
+    small.toml:37:1: error: `times` is not allowed here: a repeated put would write one value twice
        |
     37 | times = 2
        | ^^^^^
@@ -161,7 +161,7 @@ fn repetitions_after_the_end() {
         "do = \"get\"\nkey = \"x\"\ntimes = 200\nevery = \"10ms\"",
     );
     insta::assert_snapshot!(told(&text), @"
-    small.toml:36:9: error: `times` makes the last one begin at 2 s, after the end
+    small.toml:36:9: error: `times` makes the last repetition begin at 2 s, after the scenario has ended
        |
     36 | times = 200
        |         ^^^ expected all of them before 2 s
@@ -205,7 +205,7 @@ fn an_exponent_below_zero() {
 fn an_exponent_without_a_law() {
     let text = small_with("distribution = \"zipf\", ", "");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:43:10: error: `exponent` has no place here: these keys have none; it goes with `zipf`, `scattered` and `latest`
+    small.toml:43:10: error: `exponent` is not allowed here: it applies only to `zipf`, `scattered` and `latest`
        |
     43 | keys = { exponent = 0.99 }
        |          ^^^^^^^^
@@ -299,7 +299,7 @@ fn a_node_on_two_sides() {
     small.toml:49:25: error: `sides` has `l` on two sides
        |
     49 | sides = [["eu"], ["f1", "l"]]
-       |                         ^^^ expected each node on one side at most
+       |                         ^^^ expected each node on at most one side
     "#);
 }
 
@@ -349,7 +349,7 @@ fn a_mixture_of_nothing() {
 fn a_check_expected_twice() {
     let text = format!("{SMALL}[[expect]]\ncheck = \"durability\"\nverdict = \"violated\"\n");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:55:9: error: `check` is `durability`, which is expected already
+    small.toml:55:9: error: `check` is `durability`, which already has an expectation
        |
     55 | check = "durability"
        |         ^^^^^^^^^^^^ expected each check once on the same terms
@@ -427,14 +427,15 @@ fn a_model_that_does_not_know_what_clients_do_is_told_with_those_that_fit() {
     let text = under("append-kv", "do = \"delete\"").replace("value = \"1\"\n", "");
     let told_of_step = told(&text);
     for part in [
-        "small.toml:52:9: error: `model` is `append-kv`, which has no delete, and a step does that",
+        "small.toml:52:9: error: `model` is `append-kv`, which has no delete, but a step uses that operation",
         "expected a model that fits: `register` or `cas-register`",
     ] {
         assert!(told_of_step.contains(part), "{told_of_step}");
     }
     let told_of_load = told(&under("counter", "do = \"put\""));
     assert!(
-        told_of_load.contains("`model` is `counter`, which has no write, and a step does that"),
+        told_of_load
+            .contains("`model` is `counter`, which has no write, but a step uses that operation"),
         "{told_of_load}"
     );
     let told_of_queue = told(&under("queue", "do = \"put\""));
@@ -508,7 +509,7 @@ fn an_acknowledgement_that_waits_for_one_twice() {
 #[test]
 fn an_acknowledgement_of_all_with_a_count() {
     insta::assert_snapshot!(acknowledging("{ wait = \"all\", count = 1 }"), @r#"
-    small.toml:9:35: error: `count` has no place here: the leader waits for all followers
+    small.toml:9:35: error: `count` is not allowed here: the leader waits for all followers
       |
     9 | acknowledgement = { wait = "all", count = 1 }
       |                                   ^^^^^
@@ -543,7 +544,7 @@ fn an_unknown_acknowledgement() {
 fn missing_keys_of_a_load_that_reads_nothing() {
     let text = small_with("clients = 2", "reads_percent = 0\nmissing_percent = 30");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:42:1: error: `missing_percent` has no place here: the load reads nothing
+    small.toml:42:1: error: `missing_percent` is not allowed here: the load reads nothing
        |
     42 | missing_percent = 30
        | ^^^^^^^^^^^^^^^
@@ -554,7 +555,7 @@ fn missing_keys_of_a_load_that_reads_nothing() {
 fn an_exponent_for_keys_in_turn() {
     let text = small_with("distribution = \"zipf\"", "distribution = \"in-turn\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:43:36: error: `exponent` has no place here: these keys have none; it goes with `zipf`, `scattered` and `latest`
+    small.toml:43:36: error: `exponent` is not allowed here: it applies only to `zipf`, `scattered` and `latest`
        |
     43 | keys = { distribution = "in-turn", exponent = 0.99 }
        |                                    ^^^^^^^^
@@ -582,7 +583,7 @@ fn a_misspelt_distribution_and_spelling() {
        |
        = help: did you mean `ordered`?
 
-    small.toml:43:55: error: `exponent` has no place here: these keys have none; it goes with `zipf`, `scattered` and `latest`
+    small.toml:43:55: error: `exponent` is not allowed here: it applies only to `zipf`, `scattered` and `latest`
        |
     43 | keys = { distribution = "inturn", spelling = "order", exponent = 0.99 }
        |                                                       ^^^^^^^^

@@ -46,7 +46,7 @@ fn a_missing_field() {
     small.toml:15:1: error: a node lacks the field `name`
        |
     15 | [[node]]
-       | ^^^^^^^^ expected `name`, a name that nothing else has
+       | ^^^^^^^^ expected `name`, a unique name
     ");
 }
 
@@ -242,7 +242,7 @@ fn loss_above_a_million() {
 fn a_file_from_the_future() {
     let text = small_with("schema = 1", "schema = 2\nquorum = 3");
     insta::assert_snapshot!(told(&text), @"
-    small.toml:1:10: error: `schema` is 2, and this program reads 1
+    small.toml:1:10: error: `schema` is 2, but this program reads 1
       |
     1 | schema = 2
       |          ^ expected 1
