@@ -50,7 +50,7 @@ fn a_line_that_is_cut_off() {
 fn a_file_with_fewer_events_than_its_header_promises() {
     let text = "{\"schema\":1,\"events\":3}\n{\"process\":0,\"type\":\"invoke\",\"f\":\"read\"}\n";
     let (line, _, told) = bad(text);
-    assert!(line == 2 && told.contains("promises 3"), "{told}");
+    assert!(line == 2 && told.contains("declares 3"), "{told}");
 }
 
 #[test]
@@ -135,13 +135,13 @@ fn an_unknown_type_or_function_with_a_near_miss() {
 fn values_of_the_wrong_shape() {
     for (f, value, expected) in [
         ("write", "null", "the value to write"),
-        ("write", "1.5", "whole number"),
+        ("write", "1.5", "64-bit integer"),
         ("write", "{\"a\":1}", "an object is not a value"),
         ("write", "18446744073709551615", "64 bits"),
         ("cas", "3", "[expected, new]"),
         ("cas", "[1,2,3]", "[expected, new]"),
         ("cas", "[1,null]", "[expected, new]"),
-        ("add", "\"a\"", "whole number"),
+        ("add", "\"a\"", "64-bit integer"),
         ("enqueue", "null", "the element"),
         ("append", "[1.5]", "a list is not a value"),
     ] {
@@ -228,7 +228,7 @@ fn a_slip_of_the_finger_in_a_field_that_matters() {
     );
     let (_, _, told) = bad("{:proces 0 :type :invoke :f :read}");
     assert!(
-        told.contains("did you mean `:process` by `:proces`"),
+        told.contains("did you mean `:process` instead of `:proces`"),
         "{told}"
     );
 }

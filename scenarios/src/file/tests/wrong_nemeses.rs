@@ -40,7 +40,7 @@ fn a_kind_twice() {
 #[test]
 fn no_kind() {
     insta::assert_snapshot!(told_with("[\"crash\", \"pause\"]", "[]"), @r#"
-    small.toml:56:10: error: `faults` holds nothing
+    small.toml:56:10: error: `faults` is empty
        |
     56 | faults = []
        |          ^^ expected at least one kind of fault, or "all"

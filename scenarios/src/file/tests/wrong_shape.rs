@@ -146,7 +146,7 @@ fn a_delay_above_the_longest() {
 fn a_text_for_a_table() {
     let text = small_with("leader = \"l\"", "disk = \"fast\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:8:8: error: `disk` is the text `fast`
+    small.toml:8:8: error: `disk` is the string `fast`
       |
     8 | disk = "fast"
       |        ^^^^^^ expected a table
@@ -173,7 +173,7 @@ fn a_number_for_a_text() {
     small.toml:2:9: error: `title` is the integer 17
       |
     2 | title = 17
-      |         ^^ expected a text in quotes
+      |         ^^ expected a quoted string
     ");
 }
 
@@ -192,7 +192,7 @@ fn an_empty_title() {
 fn a_text_for_a_number() {
     let text = small_with("clients = 2", "clients = \"two\"");
     insta::assert_snapshot!(told(&text), @r#"
-    small.toml:41:11: error: `clients` is the text `two`
+    small.toml:41:11: error: `clients` is the string `two`
        |
     41 | clients = "two"
        |           ^^^^^ expected a whole number from 1 to 1000

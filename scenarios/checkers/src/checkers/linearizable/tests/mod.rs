@@ -523,7 +523,7 @@ fn a_value_of_another_shape_is_bad_input_at_the_end_that_shows_it() {
     assert_eq!(error.place, Place(1));
     assert_eq!(
         error.what,
-        "a counter's read returns a number, and not \"many\""
+        "a counter's read returns a number, not \"many\""
     );
 }
 
