@@ -339,7 +339,7 @@ fn a_truncated_file_is_refused_with_its_line() {
         &format!("{{\"schema\":1,\"events\":7}}\n{whole}"),
     );
     let told = bench.refuses(&["short.jsonl"]);
-    assert!(told.contains("promises 7"), "{told}");
+    assert!(told.contains("declares 7"), "{told}");
     bench.put("cut.edn", &EDN[..EDN.len() - 10]);
     assert!(bench.refuses(&["cut.edn"]).contains("cut.edn:5:1"));
     bench.put("cut.json", &OPERATIONS[..OPERATIONS.len() - 2]);

@@ -83,7 +83,7 @@ fn what_is_wrong_is_told_before_anything_runs_and_nothing_is_written() {
             "--set inbox=1,2,3,4 --set heartbeat=1ms,2ms,3ms,4ms",
             "16 designs",
         ),
-        ("--set inbox=1,2 --seeds 1..20000", "at most 10000"),
+        ("--set inbox=1,2 --seeds 1..20000", "the limit is 10000"),
         (
             "--set inbox=1,2 --svg old.svg",
             "old.svg exists; --force replaces it",
