@@ -10,7 +10,7 @@ use seedbed_sim::Seed;
 
 use crate::runs::{changed, finished, holds, run, text};
 
-pub(crate) const SEEDS: std::ops::RangeInclusive<u64> = 1..=100;
+pub(crate) const SEEDS: std::ops::RangeInclusive<u64> = 1..=200;
 /// Of scenarios with thousands of events each.
 const LONG_SEEDS: std::ops::RangeInclusive<u64> = 1..=30;
 

@@ -3,8 +3,9 @@
 use std::collections::BTreeSet;
 use std::fs;
 
+use seedbed_scenarios::catalog;
 use seedbed_scenarios::course::{self, Answer, EXERCISES, Exercise, Grade, Kind, Status, Variant};
-use seedbed_scenarios::session::Keep;
+use seedbed_scenarios::session::{self, Keep};
 use toml_edit::DocumentMut;
 
 const DATA: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/course");
@@ -243,4 +244,18 @@ fn numbers_are_read_with_or_without_quotes_and_held_to_the_tolerance() {
         assert_grade(lag, &format!("q1 = {q1}\nq2 = 0\nq3 = 1"), status, "");
     }
     assert_grade(lag, "", Status::Invalid, "q1");
+}
+
+#[test]
+fn a_long_run_is_told_in_hours_and_a_short_one_in_milliseconds() {
+    for (name, expected) in [("leaders/calendar", " 2 h  "), ("ddia/5-3", " 10.0 ms  ")] {
+        let scenario = catalog::find(name).unwrap().load();
+        let mut run = session::open(name, scenario, seedbed_sim::Seed(1), Keep::Digest);
+        run.run_to_end();
+        let text = course::timeline(run.as_ref());
+        assert!(
+            text.contains(expected) && !text.contains("00000.0 ms"),
+            "{text}"
+        );
+    }
 }

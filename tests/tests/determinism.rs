@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use seedbed_scenarios::catalog::{CATALOG, Entry};
+use seedbed_scenarios::catalog::CATALOG;
 use seedbed_scenarios::session::{Injection, Keep, Session};
 use seedbed_sim::{Direction, Fault, FaultId, InFlight, Instant, LinkTarget, NodeId, Span};
 use seedbed_tests::compare::{assert_same, assert_same_report, replay};
@@ -12,16 +12,7 @@ type Run = Box<dyn Session>;
 
 /// Calls `test` for each scenario of the catalog, each at one of a few seeds, with a run to its end and what to print.
 fn each_run(test: impl Fn(&str, u64, &Run, &str)) {
-    each_run_of(CATALOG.iter().collect(), test);
-}
-
-/// The same for every second scenario, from this one on: they take turns, since each way to drive a run costs several runs.
-fn every_second_run(first: usize, test: impl Fn(&str, u64, &Run, &str)) {
-    each_run_of(CATALOG.iter().skip(first).step_by(2).collect(), test);
-}
-
-fn each_run_of(scenarios: Vec<&Entry>, test: impl Fn(&str, u64, &Run, &str)) {
-    for (entry, seed) in scenarios.into_iter().zip([1, 2, 77].into_iter().cycle()) {
+    for (entry, seed) in CATALOG.iter().zip([1, 2, 77].into_iter().cycle()) {
         let mut straight = open(entry.name, seed, Keep::Everything);
         straight.run_to_end();
         test(entry.name, seed, &straight, &replay(entry.name, seed));
@@ -50,7 +41,7 @@ fn a_run_that_keeps_only_its_digest_is_the_same() {
 
 #[test]
 fn stepping_counts_every_step_and_ends_where_running_ends() {
-    every_second_run(0, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut stepped = open(name, seed, Keep::Everything);
         let mut steps = 0;
         while stepped.step() {
@@ -63,7 +54,7 @@ fn stepping_counts_every_step_and_ends_where_running_ends() {
 
 #[test]
 fn running_in_slices_stops_exactly_where_it_was_told_and_ends_the_same() {
-    every_second_run(1, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut sliced = open(name, seed, Keep::Everything);
         let mut until = Instant::ZERO;
         while !sliced.is_over() {
@@ -81,7 +72,7 @@ fn running_in_slices_stops_exactly_where_it_was_told_and_ends_the_same() {
 
 #[test]
 fn forks_do_not_disturb_each_other() {
-    every_second_run(0, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let middle = straight.position() / 2;
         let mut original = open(name, seed, Keep::Everything);
         original.seek(middle);
@@ -101,7 +92,7 @@ fn forks_do_not_disturb_each_other() {
 
 #[test]
 fn a_place_looks_the_same_however_one_gets_there() {
-    every_second_run(1, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let last = straight.position();
         let mut back = straight.fork();
         for place in [last * 3 / 4, last / 2, last / 3, 1, 0] {
@@ -124,7 +115,7 @@ fn a_place_looks_the_same_however_one_gets_there() {
 
 #[test]
 fn an_instant_looks_the_same_however_one_gets_there() {
-    every_second_run(0, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let end = straight.now().as_nanos();
         let mut back = straight.fork();
         for per_mille in [999, 750, 500, 501, 100, 0] {
@@ -142,7 +133,7 @@ fn an_instant_looks_the_same_however_one_gets_there() {
 
 #[test]
 fn jumping_from_anomaly_to_anomaly_ends_the_same() {
-    every_second_run(1, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut jumping = open(name, seed, Keep::Everything);
         let mut found = 0;
         while jumping.run_to_anomaly() {
@@ -184,7 +175,7 @@ fn meddle(run: &mut Run, last: u64) -> FaultId {
 
 #[test]
 fn what_a_person_did_happens_again_after_going_back() {
-    every_second_run(0, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let mut run = open(name, seed, Keep::Everything);
         meddle(&mut run, straight.position());
         let meddled = run.fork();
@@ -228,7 +219,7 @@ fn what_a_person_did_happens_again_after_going_back() {
 
 #[test]
 fn what_a_person_does_after_going_back_forgets_what_they_did_later() {
-    every_second_run(1, |name, seed, straight, replay| {
+    each_run(|name, seed, straight, replay| {
         let last = straight.position();
         let mut run = open(name, seed, Keep::Everything);
         meddle(&mut run, last);

@@ -17,8 +17,6 @@ mod help;
 mod initial;
 mod judges;
 mod picture;
-#[cfg(test)]
-mod tests;
 mod text;
 mod timeless;
 

@@ -34,8 +34,6 @@ mod design;
 mod interval;
 mod measured;
 mod result;
-#[cfg(test)]
-mod tests;
 mod text;
 pub(crate) mod words;
 

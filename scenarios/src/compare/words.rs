@@ -109,6 +109,11 @@ mod tests {
     use super::*;
 
     #[test]
+    fn a_design_without_settings_is_the_unchanged_file() {
+        assert_eq!(design(&[]), "the unchanged file");
+    }
+
+    #[test]
     fn long_times_are_in_minutes_hours_and_days() {
         assert_eq!(
             [599e9, 600e9, 21_600e9, -2_505_600e9].map(|nanos| amount("ns", nanos)),

@@ -42,3 +42,5 @@ pub use catalog::{EXERCISES, UnknownExercise, lookup, markdown};
 pub use exercise::{Answer, Exercise, Kind, RunCount};
 pub use grade::{Grade, Replay, Status};
 pub use simulation::{Simulation, Variant};
+#[doc(hidden)]
+pub use story::timeline;

@@ -202,23 +202,8 @@ fn time(ms: f64) -> String {
     }
 }
 
-#[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::catalog;
-    use crate::session::{self, Keep};
-
-    #[test]
-    fn a_long_run_is_told_in_hours_and_a_short_one_in_milliseconds() {
-        for (name, expected) in [("leaders/calendar", " 2 h  "), ("ddia/5-3", " 10.0 ms  ")] {
-            let scenario = catalog::find(name).unwrap().load();
-            let mut run = session::open(name, scenario, seedbed_sim::Seed(1), Keep::Digest);
-            run.run_to_end();
-            let text = Story::timeline(run.as_ref()).text;
-            assert!(
-                text.contains(expected) && !text.contains("00000.0 ms"),
-                "{text}"
-            );
-        }
-    }
+/// Returns the timeline that a grade shows for a run. It is public for the integration tests.
+#[doc(hidden)]
+pub fn timeline(session: &dyn Session) -> String {
+    Story::timeline(session).text
 }

@@ -25,8 +25,6 @@
 //! time, its targets say where they strike.
 
 mod kinds;
-#[cfg(test)]
-mod tests;
 
 use std::ops::RangeInclusive;
 

@@ -56,8 +56,6 @@ mod report;
 mod sampler;
 mod simulation;
 mod sites;
-#[cfg(test)]
-mod tests;
 mod text;
 
 pub use experiment::{Batch, Experiment, Measurement, WRITES_MAX};

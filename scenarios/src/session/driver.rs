@@ -633,6 +633,3 @@ fn new_load(load: &Load, seed: Seed) -> LoadState {
         waiting: VecDeque::new(),
     }
 }
-
-#[cfg(test)]
-mod tests;

@@ -42,8 +42,6 @@ mod run;
 mod seeds;
 mod statistics;
 mod tally;
-#[cfg(test)]
-mod tests;
 mod text;
 
 pub use crate::report::replay_command;

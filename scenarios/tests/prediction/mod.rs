@@ -10,7 +10,9 @@ mod published;
 
 use seedbed_sim::Seed;
 
-use super::{Latencies, Latency, Model, Prediction, Quorum, Quorums, Report, Tally};
+use seedbed_scenarios::prediction::{
+    Latencies, Latency, Model, Prediction, Quorum, Quorums, Report, Tally,
+};
 
 /// Two of the fits that Bailis et al. published of LinkedIn's store: on solid-state disks, and the
 /// writes of the same on spinning ones.

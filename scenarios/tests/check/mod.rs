@@ -3,9 +3,12 @@
 mod formats;
 mod hints;
 
-use super::*;
-use crate::checkers::{InitialState, Terms};
-use crate::import::{Hints, read};
+use seedbed_scenarios::check::*;
+use seedbed_scenarios::checkers::{
+    FinalState, InitialState, Model, Order, Setting, Terms, Unsupported,
+};
+use seedbed_scenarios::history::Place;
+use seedbed_scenarios::import::{Hints, read};
 use seedbed_sim::Span;
 
 /// One session reads 2 and then 1 again, which the other had written before.
@@ -126,7 +129,7 @@ fn a_ladder_falls_if_anything_in_it_does() {
 
 #[test]
 fn final_contents_are_judged_where_they_are_given_and_undecided_else() {
-    let finals = crate::import::read_finals(
+    let finals = seedbed_scenarios::import::read_finals(
         "f.json",
         br#"{"replicas":[{"name":"n1","contents":{"x":2}},{"name":"n2","contents":{"x":1}}]}"#,
     );

@@ -3,7 +3,7 @@
 use seedbed_sim::Span;
 
 use super::{all, find, latencies, latency, quorum, report};
-use crate::prediction::{Latencies, Quorums};
+use seedbed_scenarios::prediction::{Latencies, Quorums};
 
 /// The probability of a stale read, with three replicas and `r = w = 1`, if W has a mean of
 /// 1/`rate` and the others have one of 1, all of them exponential.
@@ -86,8 +86,9 @@ fn fixed_latencies_give_fixed_answers() {
         let prediction = find(&report, r, w);
         let is_always = |percentiles: &[_], micros| {
             let mut percentiles = percentiles.iter();
-            percentiles
-                .all(|it: &crate::prediction::Percentile| it.value == Span::from_micros(micros))
+            percentiles.all(|it: &seedbed_scenarios::prediction::Percentile| {
+                it.value == Span::from_micros(micros)
+            })
         };
         assert!(is_always(&prediction.writes, 13_000));
         assert!(is_always(&prediction.reads, 9_000));

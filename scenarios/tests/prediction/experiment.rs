@@ -3,7 +3,7 @@
 use seedbed_sim::{Seed, Span};
 
 use super::{LNKD_DISK, LNKD_SSD, all, latencies, quorum, report};
-use crate::prediction::{Experiment, Model, Quorums, Report, Sites, Tally};
+use seedbed_scenarios::prediction::{Experiment, Model, Quorums, Report, Sites, Tally};
 
 /// The report with so many simulated writes for each quorum.
 fn measured(mut report: Report, writes: u64) -> Report {

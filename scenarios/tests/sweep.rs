@@ -2,9 +2,9 @@
 
 use seedbed_sim::Seed;
 
-use super::*;
-use crate::catalog;
-use crate::session::{self, Keep};
+use seedbed_scenarios::catalog;
+use seedbed_scenarios::session::{self, Keep};
+use seedbed_scenarios::sweep::*;
 
 fn header(seeds: &str, until: Until, shard: &str) -> Header {
     let scenario = catalog::load("ddia/5-3").expect("it is in the catalog");
@@ -497,7 +497,8 @@ fn a_seed_that_gives_two_runs_fails_and_says_where_they_part() {
 }
 
 fn hash_of(text: &str) -> String {
-    let scenario = crate::file::parse("s.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
+    let scenario =
+        seedbed_scenarios::file::parse("s.toml", text).unwrap_or_else(|errors| panic!("{errors}"));
     let seeds = "1..3".parse().expect("seeds");
     Header::new("s.toml", text, &scenario, seeds, Until::All).scenario_hash
 }

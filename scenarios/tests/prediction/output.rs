@@ -4,8 +4,10 @@ use seedbed_sim::Seed;
 use serde_json::Value;
 
 use super::{LNKD_DISK, LNKD_SSD, all, latencies, quorum, report};
-use crate::draw::Theme;
-use crate::prediction::{Latency, Model, Quorum, Quorums, REPLICAS_MAX, Report, SAMPLES_MAX};
+use seedbed_scenarios::draw::Theme;
+use seedbed_scenarios::prediction::{
+    Latency, Model, Quorum, Quorums, REPLICAS_MAX, Report, SAMPLES_MAX,
+};
 
 const SAMPLES: u64 = 50_000;
 

@@ -2,7 +2,7 @@
 
 use seedbed_sim::Span;
 
-use crate::prediction::{Latency, LatencyFile};
+use seedbed_scenarios::prediction::{Latency, LatencyFile};
 
 fn read(bytes: &[u8]) -> Latency {
     Latency::from_file("w.txt", bytes).unwrap_or_else(|error| panic!("{error}"))

@@ -5,7 +5,7 @@
 use seedbed_sim::Span;
 
 use super::{LNKD_DISK, LNKD_SSD, all, find, latencies, quorum, report};
-use crate::prediction::{Percentile, Report};
+use seedbed_scenarios::prediction::{Percentile, Report};
 
 /// `r` and `w`, and in milliseconds how long 99.9 % of reads and writes take at most, and after
 /// which time 99.9 % of reads are fresh.

@@ -2,9 +2,9 @@
 
 use seedbed_sim::Seed;
 
-use crate::file;
-use crate::history::{Completion, Function, Operation};
-use crate::session::{self, Keep};
+use seedbed_scenarios::file;
+use seedbed_scenarios::history::{Completion, Function, Operation};
+use seedbed_scenarios::session::{self, Keep};
 
 /// The operations of one client that asks without pause, in order.
 fn operations(keys: &str, mix: &str, seed: u64) -> Vec<Operation> {

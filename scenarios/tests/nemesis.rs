@@ -4,9 +4,9 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use seedbed_sim::{Fault, Seed, Span};
 
-use super::{Drawn, all_kinds, draw, made_explicit};
-use crate::file::{Scenario, parse};
-use crate::session::{Keep, Session, open};
+use seedbed_scenarios::file::{Scenario, parse};
+use seedbed_scenarios::nemesis::{Drawn, all_kinds, draw, made_explicit};
+use seedbed_scenarios::session::{Keep, Session, open};
 
 const CLUSTER: &str = "
 schema = 1

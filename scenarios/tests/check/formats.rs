@@ -3,7 +3,7 @@
 use proptest::prelude::*;
 
 use super::*;
-use crate::import::Format;
+use seedbed_scenarios::import::Format;
 
 /// The verdict as `seedbed check FILE` has it, or what it says of the file.
 fn judged(file: &str, text: impl AsRef<[u8]>, asked: &str, terms: Terms) -> Result<Answer, String> {

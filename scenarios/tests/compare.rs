@@ -1,7 +1,7 @@
 //! Comparisons of designs whose difference is known.
 
-use super::*;
-use crate::sweep::Seeds;
+use seedbed_scenarios::compare::*;
+use seedbed_scenarios::sweep::Seeds;
 
 /// A client writes and reads; nothing is left to chance but the delays.
 const FILE: &str = r#"schema = 1
@@ -33,7 +33,11 @@ fn setting(text: &str) -> Setting {
 fn made(settings: &str) -> Result<Vec<String>, String> {
     let settings: Vec<Setting> = settings.split(' ').map(setting).collect();
     let designs = designs("a.toml", FILE, &settings).map_err(|error| error.to_string())?;
-    Ok(designs.iter().map(|it| words::design(&it.chosen)).collect())
+    let describe = |design: &Design| {
+        let chosen: Vec<String> = design.chosen.iter().map(Chosen::to_string).collect();
+        chosen.join(", ")
+    };
+    Ok(designs.iter().map(describe).collect())
 }
 
 fn compared(settings: &[&str], seeds: &str) -> Comparison {
@@ -92,7 +96,7 @@ fn several_settings_make_every_combination_and_one_value_is_held_against_the_fil
     );
     assert_eq!(
         made("heartbeat=20ms").expect("designs"),
-        ["the unchanged file", "cluster.heartbeat = \"20ms\""]
+        ["", "cluster.heartbeat = \"20ms\""]
     );
 }
 
@@ -176,7 +180,7 @@ fn a_comparison_reads_well_in_80_columns() {
 #[test]
 fn a_picture_is_well_formed_and_tells_itself_in_words() {
     let comparison = compared(&["acknowledgement=asynchronous,majority"], "1..31");
-    let svg = comparison.to_svg(crate::draw::Theme::Auto);
+    let svg = comparison.to_svg(seedbed_scenarios::draw::Theme::Auto);
     let document = roxmltree::Document::parse(&svg).expect("an SVG document");
     let text_of = |tag| {
         let found = document.descendants().find(|it| it.has_tag_name(tag));
@@ -235,12 +239,13 @@ fn served_and_unserved_operations_are_all_that_was_asked_for() {
     // A run bounds the same number.
     let text = BUSY.to_owned()
         + "[[expect]]\nmeasure = \"unserved-operations\"\nat_least = 190\nat_most = 240\n";
-    let scenario = crate::file::parse("a.toml", &text).unwrap_or_else(|errors| panic!("{errors}"));
-    let run = crate::session::open(
+    let scenario =
+        seedbed_scenarios::file::parse("a.toml", &text).unwrap_or_else(|errors| panic!("{errors}"));
+    let run = seedbed_scenarios::session::open(
         "a.toml",
         scenario,
         seedbed_sim::Seed(1),
-        crate::session::Keep::Digest,
+        seedbed_scenarios::session::Keep::Digest,
     );
     assert!(run.report().expectations_hold());
 }
@@ -373,8 +378,11 @@ fn nanoseconds_make_no_design_worse() {
     let settings = ["acknowledgement.commit=at-once,when-confirmed"];
     let comparison = compared_in(SHOWN, &settings, "1..21");
     let found = |wanted| {
-        let found = words::with(&comparison, 1, wanted);
-        found.iter().map(|it| it.title.clone()).collect::<Vec<_>>()
+        let found = comparison.measures.iter().filter(|measure| {
+            let difference = measure.designs[1].difference;
+            difference.is_some_and(|it| it.finding == wanted)
+        });
+        found.map(|it| it.title.clone()).collect::<Vec<_>>()
     };
     let better = found(Finding::Better);
     let falls = "monotonic-reads-in-real-time violations".to_owned();

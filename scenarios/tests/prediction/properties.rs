@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use seedbed_sim::{Distribution, Seed, Span};
 
 use super::{all, find, report};
-use crate::prediction::{Latencies, Latency, Model, Quorum, Quorums, Report, Tally};
+use seedbed_scenarios::prediction::{Latencies, Latency, Model, Quorum, Quorums, Report, Tally};
 
 fn any_latency() -> impl Strategy<Value = Latency> {
     let micros = |range: Range<u64>| range.prop_map(Span::from_micros);
