@@ -1,11 +1,12 @@
 // Turns each recorded picture of the lab (`figure.lab`) into the live lab when it scrolls into view.
 //
-// The interface is the WebAssembly module in `src/lib.rs`. This script sends it input and shows the SVG that it returns.
+// The interface is a WebAssembly module; see `src/lib.rs`. This script sends it input and shows the SVG that it returns.
+// Each module has the protocols of one part of the book, and a page loads only those that its labs ask for.
 // Each lab runs in its own worker, so a long run does not freeze the page and Reset can interrupt it.
 (() => {
     "use strict";
 
-    const MODULE_URL = new URL("module.js", document.currentScript.src);
+    const MODULES_URL = new URL("modules/", document.currentScript.src);
     // The geometry of the SVG, as in `tui/src/picture.rs`.
     const CELL = { width: 8.4, height: 17, margin: 12 };
     // The smallest screen that the interface draws, and the size of the recorded pictures.
@@ -41,7 +42,7 @@
         return URL.createObjectURL(new Blob([...helpers, `;(${main})()`], { type: "text/javascript" }));
     }
 
-    // The worker that decompresses the module, once for all labs of the page.
+    // The worker that decompresses a module, once for all labs of the page.
     function decoderMain() {
         self.onmessage = ({ data }) => {
             const text = atob(data);
@@ -83,25 +84,25 @@
         };
     }
 
-    let modulePromise;
-    function loadModule() {
-        modulePromise ??= new Promise((resolve, reject) => {
+    const modulePromises = {};
+    function loadModule(name) {
+        modulePromises[name] ??= new Promise((resolve, reject) => {
             const decoder = new Worker(workerUrl(decoderMain, decodeLzma, restoreModule));
             const fail = (event, reason) => {
                 event.preventDefault();
                 decoder.terminate();
-                modulePromise = null;
+                delete modulePromises[name];
                 reject(new Error(reason));
             };
             decoder.onmessage = ({ data }) => resolve(data);
             decoder.onerror = (event) => fail(event, "its module could not be decompressed");
             const script = document.createElement("script");
-            script.src = MODULE_URL;
+            script.src = new URL(`${name}.js`, MODULES_URL);
             script.onload = () => decoder.postMessage(window.seedbedModule);
             script.onerror = (event) => fail(event, "its module could not be loaded");
             document.head.append(script);
         });
-        return modulePromise;
+        return modulePromises[name];
     }
 
     // A worker with one instance of the module. Replies arrive in the order of the calls.
@@ -146,24 +147,45 @@
 
         // Starts or restarts the lab. If the link is invalid, says why and opens the page's own run.
         async start(link = this.pageLink) {
-            this.figure.dataset.state = "starting";
-            this.setStatus("Starting the lab…");
-            try {
-                const missing = ["WebAssembly", "Worker"].find((name) => !window[name]);
-                if (missing) throw new Error(`this browser has no ${missing}`);
-                const module = await loadModule();
-                this.worker?.stop();
-                this.worker = new LabWorker(module);
-            } catch (error) {
-                this.showPicture(error.message);
-                return;
-            }
+            if (!await this.startWorker(this.figure.dataset.module)) return;
             if (!this.form) this.addControls();
             const reply = await this.open(link);
             if (reply.error) {
                 await this.open(this.pageLink);
                 this.find(".lab-error").textContent = `The link can't be opened: ${reply.error}`;
             }
+            this.showLive();
+        }
+
+        // Replaces the worker with one that runs this module. Returns whether that succeeded.
+        async startWorker(moduleName) {
+            this.figure.dataset.state = "starting";
+            this.setStatus("Starting the lab…");
+            this.worker?.stop();
+            this.worker = null;
+            try {
+                const missing = ["WebAssembly", "Worker"].find((name) => !window[name]);
+                if (missing) throw new Error(`this browser has no ${missing}`);
+                const module = await loadModule(moduleName);
+                // The reader may have pressed Reset during the download.
+                this.worker?.stop();
+                this.worker = new LabWorker(module);
+                return true;
+            } catch (error) {
+                this.showPicture(error.message);
+                return false;
+            }
+        }
+
+        // Continues in another module, because this one lacks the protocol that `message` needs.
+        async switchModule({ module, handover }, message) {
+            if (!await this.startWorker(module)) return {};
+            const reply = await this.send(handover ? { resume: [handover, this.columns, ROWS] } : message);
+            this.showLive();
+            return reply;
+        }
+
+        showLive() {
             if (!this.worker) return;
             this.figure.dataset.state = "live";
             this.setStatus(INSTRUCTIONS);
@@ -194,6 +216,7 @@
             if (!worker) return {};
             this.figure.ariaBusy = true;
             const reply = await worker.call(message);
+            if (reply.switch) return this.switchModule(reply.switch, message);
             this.figure.ariaBusy = worker.pending.length > 0;
             if (reply.screen) this.show(reply.screen);
             if (reply.crash) this.showPicture(reply.crash);
@@ -251,7 +274,7 @@
         // A run plays only while it is in view, and a tick waits for earlier replies so that ticks never pile up.
         scheduleTick() {
             clearTimeout(this.timer);
-            if (!this.screen?.playing || !this.visible || this.worker.pending.length > 0) return;
+            if (!this.screen?.playing || !this.visible || this.worker?.pending.length !== 0) return;
             this.timer = setTimeout(() => {
                 const now = performance.now();
                 this.request({ tick: Math.round((now - this.lastTick) * 1000) });
@@ -371,7 +394,7 @@
     }
 
     // The module is ready by the time the reader gets to a lab. If it fails to load, the lab tries again and says why.
-    if (labs.length > 0 && window.WebAssembly) loadModule().catch(() => {});
+    if (window.WebAssembly) for (const lab of labs) loadModule(lab.figure.dataset.module).catch(() => {});
     followLink();
     window.addEventListener("hashchange", followLink);
     for (const lab of labs) {

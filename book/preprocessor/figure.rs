@@ -3,16 +3,18 @@
 use base64::prelude::*;
 use seedbed::text::explore_command;
 use seedbed::web::{Link, Screen};
+use seedbed_lab::Module;
 
 /// One block of HTML without blank lines, which would end it in Markdown.
-pub(crate) fn html(link: &Link, screen: &Screen) -> String {
+pub(crate) fn html(link: &Link, module: Module, screen: &Screen) -> String {
     let parameters = serde_json::json!(link.parameters()).to_string();
     format!(
-        "<figure class=\"lab\" data-link=\"{}\" data-recorded-digest=\"{}\">\n\
+        "<figure class=\"lab\" data-link=\"{}\" data-module=\"{}\" data-recorded-digest=\"{}\">\n\
          <div class=\"lab-screen\">\n{}</div>\n\
          <figcaption><span class=\"lab-status\" role=\"status\">A recorded picture of the lab.</span> \
          In a terminal: <code>{}</code></figcaption>\n</figure>\n",
         escape(&parameters),
+        module.name,
         screen.digest,
         screen.svg,
         escape(&explore_command(

@@ -163,7 +163,12 @@ impl Lab for Catalog {
     }
 
     fn figure(&self, screen: &Screen) -> Result<String, String> {
-        Ok(figure::html(&link(screen), &record(screen)?.screen()))
+        let module = seedbed_lab::Module::for_scenario(&screen.scenario)?;
+        Ok(figure::html(
+            &link(screen),
+            module,
+            &record(screen)?.screen(),
+        ))
     }
 
     fn draw(&self, draw: &Draw) -> Result<String, String> {

@@ -14,8 +14,8 @@ fn main() -> ExitCode {
         // mdBook first asks whether a renderer is supported. All are.
         ["supports", _] => Ok(()),
         ["build"] => build_site(None),
-        ["build", "--module", file] => build_site(Some(file.into())),
-        _ => Err(anyhow::anyhow!("usage: cargo book [--module FILE]")),
+        ["build", "--modules", folder] => build_site(Some(folder.into())),
+        _ => Err(anyhow::anyhow!("usage: cargo book [--modules FOLDER]")),
     };
     if let Err(error) = outcome {
         let _ = writeln!(io::stderr(), "error: {error:#}");

@@ -1,4 +1,4 @@
-//! `cargo book`: builds the pages with mdBook, adds the lab's module, and checks the links.
+//! `cargo book`: builds the pages with mdBook, adds the lab's modules, and checks the links.
 
 use std::io::{self, Write};
 use std::path::{Path, PathBuf};
@@ -7,36 +7,30 @@ use std::{env, fs};
 
 use anyhow::{Context, ensure};
 use base64::prelude::*;
+use seedbed_lab::MODULES;
 
 use crate::links;
 use crate::pack::pack;
 
 const TARGET: &str = "wasm32-unknown-unknown";
 
-/// Builds the book into `target/book`. `module` is a WebAssembly module to use instead of building one.
+/// Builds the book into `target/book`. `modules` is a folder of WebAssembly modules to use
+/// instead of building them.
 ///
 /// # Errors
-/// If mdBook is missing, a page can't be expanded, the module does not compile, or a link is broken.
-pub fn build_site(module: Option<PathBuf>) -> anyhow::Result<()> {
+/// If mdBook is missing, a page can't be expanded, a module does not compile, or a link is broken.
+pub fn build_site(modules: Option<PathBuf>) -> anyhow::Result<()> {
     let root = Path::new(env!("CARGO_MANIFEST_DIR"))
         .parent()
         .context("the book is not in a workspace")?;
     let site = root.join("target/book");
     build_pages(root)?;
-    let module = match module {
-        None if has_wasm_target() => Some(build_module(root)?),
+    let modules = match modules {
+        None if has_wasm_target() => Some(build_modules(root)?),
         given => given,
     };
-    if let Some(module) = module {
-        let bytes =
-            fs::read(&module).with_context(|| format!("can't read {}", module.display()))?;
-        ensure!(
-            bytes.starts_with(b"\0asm"),
-            "{} is not a WebAssembly module",
-            module.display()
-        );
-        fs::write(site.join("lab/module.js"), module_script(&bytes)?)
-            .context("can't write lab/module.js")?;
+    if let Some(modules) = modules {
+        write_modules(&modules, &site.join("lab/modules"))?;
     } else {
         writeln!(
             io::stderr(),
@@ -70,17 +64,33 @@ fn has_wasm_target() -> bool {
         .is_ok_and(|output| Path::new(String::from_utf8_lossy(&output.stdout).trim()).is_dir())
 }
 
-fn build_module(root: &Path) -> anyhow::Result<PathBuf> {
+fn build_modules(root: &Path) -> anyhow::Result<PathBuf> {
     let status = Command::new(env!("CARGO"))
-        .arg("lab-download")
+        .arg("lab")
         .current_dir(root)
         .env_remove("RUSTFLAGS")
         .status()
         .context("can't run cargo")?;
-    ensure!(status.success(), "`cargo lab-download` failed");
-    Ok(root.join(format!(
-        "target/wasm/{TARGET}/lab-download/seedbed_lab.wasm"
-    )))
+    ensure!(status.success(), "`cargo lab` failed");
+    Ok(root.join(format!("target/wasm/{TARGET}/lab/examples")))
+}
+
+/// Packs each module in `from` into a script in `to`.
+fn write_modules(from: &Path, to: &Path) -> anyhow::Result<()> {
+    fs::create_dir_all(to).with_context(|| format!("can't create {}", to.display()))?;
+    for module in MODULES {
+        let file = from.join(module.file_name());
+        let bytes = fs::read(&file).with_context(|| format!("can't read {}", file.display()))?;
+        ensure!(
+            bytes.starts_with(b"\0asm"),
+            "{} is not a WebAssembly module",
+            file.display()
+        );
+        let script = to.join(format!("{}.js", module.name));
+        fs::write(&script, module_script(&bytes)?)
+            .with_context(|| format!("can't write {}", script.display()))?;
+    }
+    Ok(())
 }
 
 /// The module as a script, because a page opened from the disk may load scripts but may not fetch files.

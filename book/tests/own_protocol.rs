@@ -149,6 +149,11 @@ fn a_shrunk_file_has_one_operation_and_two_crashes_and_replays() {
     let text = fs::read_to_string(folder.0.path().join("small.toml")).expect("the shrunk file");
     let small = parse(&text);
     assert_eq!((small.steps.len(), small.faults.len()), (1, 2), "{text}");
+    assert_eq!(small.clients.len(), 1, "{text}");
+    assert!(
+        text.contains(&format!("`{CARGO_RUN}shrink {NAME}")),
+        "{text}"
+    );
     // The file expects the violation, and the repair removes it.
     folder.prints("run small.toml", 0);
     let repaired = folder.prints("run small.toml --set sync=true", 0);

@@ -1,8 +1,9 @@
 //! One seed gives the same run on a 32-bit platform with different hashing and a different maths library. Node.js runs the
-//! catalog in the lab's WebAssembly module, built with overflow checks, and the digests must equal the native ones.
+//! catalog in the lab's WebAssembly modules, built with overflow checks, and the digests must equal the native ones.
 //!
 //! Where there is no Node.js or no Rust target `wasm32-unknown-unknown`, the test says so and passes.
 
+use std::fs;
 use std::io::Write as _;
 use std::path::PathBuf;
 use std::process::Command;
@@ -16,16 +17,27 @@ const TARGET: &str = "wasm32-unknown-unknown";
 /// The scenarios of the catalog take turns with them.
 const SEEDS: [u64; 4] = [u64::MAX, 1, 2, 3];
 
-/// Prints a line `index seed digest` for each scenario of the catalog, at its seed.
+/// For each module, a source file that only the nodes of its protocols use.
+const NODE_SOURCES: [(&str, &str); 3] = [
+    ("single_leader", "replication/single_leader/"),
+    ("multi_leader", "replication/multi_leader/"),
+    ("leaderless", "replication/leaderless/"),
+];
+
+/// Prints a line `index seed digest` for each scenario of the catalog, at its seed, and for each
+/// module that can run it.
 const DRIVER: &str = r#"
-const [file, ...seeds] = process.argv.slice(1);
-const bytes = require("node:fs").readFileSync(file);
-WebAssembly.instantiate(bytes, {}).then(({ instance }) => {
-    const { scenario_count, digest_of } = instance.exports;
-    for (let index = 0; index < scenario_count(); index++) {
+const [seedList, ...files] = process.argv.slice(1);
+const seeds = seedList.split(",");
+const load = (file) => WebAssembly.instantiate(require("node:fs").readFileSync(file), {});
+Promise.all(files.map(load)).then((results) => {
+    const modules = results.map(({ instance }) => instance.exports);
+    for (let index = 0; index < modules[0].scenario_count(); index++) {
         const seed = seeds[index % seeds.length];
-        const digest = BigInt.asUintN(64, digest_of(index, BigInt(seed)));
-        console.log(`${index} ${seed} ${digest.toString(16).padStart(16, "0")}`);
+        for (const { digest_of } of modules) {
+            const digest = BigInt.asUintN(64, digest_of(index, BigInt(seed)));
+            if (digest !== 0n) console.log(`${index} ${seed} ${digest.toString(16).padStart(16, "0")}`);
+        }
     }
 });
 "#;
@@ -50,8 +62,8 @@ fn what_is_missing() -> Option<&'static str> {
     (!is_there).then_some("Rust's target wasm32-unknown-unknown is not installed")
 }
 
-/// Builds the module and returns its file.
-fn build() -> PathBuf {
+/// Builds the modules, and returns the name and the file of each.
+fn build() -> Vec<(String, PathBuf)> {
     let output = Command::new(env!("CARGO"))
         .current_dir(root())
         .arg("lab")
@@ -64,7 +76,32 @@ fn build() -> PathBuf {
         "{}",
         String::from_utf8_lossy(&output.stderr)
     );
-    root().join(format!("target/wasm/{TARGET}/lab/seedbed_lab.wasm"))
+    let built = root().join(format!("target/wasm/{TARGET}/lab/examples"));
+    let sources = fs::read_dir(root().join("book/lab/modules")).expect("a folder");
+    sources
+        .map(|source| {
+            let path = source.expect("an entry").path();
+            let name = path
+                .file_stem()
+                .expect("a file")
+                .to_string_lossy()
+                .replace('-', "_");
+            let file = built.join(format!("{name}.wasm"));
+            (name, file)
+        })
+        .collect()
+}
+
+/// Fails if code that a module reaches opens sessions with all protocols, as `session::open` does.
+/// A module contains the path of each source file in which linked code can panic.
+fn assert_no_module_has_the_nodes_of_another(modules: &[(String, PathBuf)]) {
+    for (name, file) in modules {
+        let bytes = fs::read(file).expect("the module was built");
+        let text = String::from_utf8_lossy(&bytes).replace('\\', "/");
+        for (owner, source) in NODE_SOURCES {
+            assert_eq!(text.contains(source), name == owner, "{source} in {name}");
+        }
+    }
 }
 
 #[test]
@@ -74,10 +111,12 @@ fn one_seed_is_the_same_run_under_webassembly() {
         writeln!(std::io::stderr(), "skipped: {missing}").expect("stderr takes a line");
         return;
     }
-    let module = build();
+    let modules = build();
+    assert_no_module_has_the_nodes_of_another(&modules);
     let mut node = Command::new("node");
-    node.arg("--eval").arg(DRIVER).arg("--").arg(&module);
-    node.args(SEEDS.map(|seed| seed.to_string()));
+    node.arg("--eval").arg(DRIVER).arg("--");
+    node.arg(SEEDS.map(|seed| seed.to_string()).join(","));
+    node.args(modules.iter().map(|(_, file)| file));
     let output = node.output().expect("node can be run");
     assert!(
         output.status.success(),

@@ -1,23 +1,58 @@
-//! The lab as a WebAssembly module without imports or generated bindings. `cargo lab` builds it, and `lab.js` runs it.
+//! The lab as WebAssembly modules without imports or generated bindings. `cargo lab` builds them,
+//! and `lab.js` runs them.
+//!
+//! Each part of the book has a [`Module`]. The libraries are compiled once. A module names the
+//! nodes of its protocols in [`exports!`], and the linker drops the nodes of all others. When a
+//! module is asked for a scenario that it cannot run, it replies with the module that can.
 //!
 //! An instance holds one lab. The caller writes a JSON message to [`buffer_resize`]'s address, calls [`respond`], and reads
 //! the JSON reply at [`buffer_address`]. A panic traps and leaves its message there as an error reply.
 //!
-//! [`scenario_count`] and [`digest_of`] let the regression suite compare this same module with the native program.
+//! [`scenario_count`] and [`digest_of`] let the regression suite compare these same modules with the native program.
 #![expect(
     unsafe_code,
     reason = "JavaScript calls functions by their unmangled names"
 )]
 
+mod modules;
+
 use std::cell::RefCell;
 
 use seedbed::host::Flow;
 use seedbed::layout::Size;
-use seedbed::web::{Link, Request, Screen, WebLab};
+use seedbed::web::{Handover, Link, Request, Screen, WebLab};
 use seedbed_scenarios::catalog::CATALOG;
-use seedbed_scenarios::session::{Keep, open};
+use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::session::Keep;
 use seedbed_sim::Seed;
 use serde::{Deserialize, Serialize};
+
+pub use modules::{LEADERLESS, MODULES, MULTI_LEADER, Module, SINGLE_LEADER};
+pub use seedbed_scenarios::families::Nodes;
+
+/// Defines the exported functions that depend on a [`Module`]'s protocols.
+#[macro_export]
+macro_rules! exports {
+    ($module:expr) => {
+        #[allow(
+            unsafe_code,
+            reason = "JavaScript calls functions by their unmangled names"
+        )]
+        mod exports {
+            static NODES: [$crate::Nodes; $module.protocols.len()] = $module.nodes();
+
+            #[unsafe(no_mangle)]
+            extern "C" fn respond() {
+                $crate::respond($module, &NODES);
+            }
+
+            #[unsafe(no_mangle)]
+            extern "C" fn digest_of(scenario_index: u32, seed: u64) -> u64 {
+                $crate::digest_of(&NODES, scenario_index, seed).unwrap_or(0)
+            }
+        }
+    };
+}
 
 thread_local! {
     static BUFFER: RefCell<Vec<u8>> = const { RefCell::new(Vec::new()) };
@@ -29,6 +64,8 @@ thread_local! {
 enum Message {
     /// The parameters of a link, columns and rows. If it fails, the lab that was open stays open.
     Open(Vec<(String, String)>, u16, u16),
+    /// What another module could not open from the catalog, columns and rows.
+    Resume(Handover, u16, u16),
     Request(Request),
     CheckLink,
 }
@@ -37,6 +74,11 @@ enum Message {
 #[serde(rename_all = "snake_case")]
 enum Reply {
     Screen(Screen),
+    /// The caller must start this module, and send it the handover or else the same message again.
+    Switch {
+        module: &'static str,
+        handover: Option<Handover>,
+    },
     Leave,
     LinkIsExact(bool),
     Error(String),
@@ -62,27 +104,46 @@ pub extern "C" fn buffer_length() -> usize {
 }
 
 /// Replaces the message in the buffer with its reply.
-#[unsafe(no_mangle)]
-pub extern "C" fn respond() {
+pub fn respond(module: Module, nodes: &'static [Nodes]) {
     std::panic::set_hook(Box::new(|panic| store(&Reply::Error(panic.to_string()))));
-    let reply = LAB.with_borrow_mut(|lab| handle(lab, &BUFFER.take()));
+    let reply = LAB.with_borrow_mut(|lab| handle(module, nodes, lab, &BUFFER.take()));
     store(&reply.unwrap_or_else(Reply::Error));
 }
 
-fn handle(lab: &mut Option<WebLab>, message: &[u8]) -> Result<Reply, String> {
+fn handle(
+    module: Module,
+    nodes: &'static [Nodes],
+    lab: &mut Option<WebLab>,
+    message: &[u8],
+) -> Result<Reply, String> {
     let message = serde_json::from_slice(message).map_err(|error| error.to_string())?;
     Ok(match (message, lab) {
         (Message::Open(parameters, width, height), lab) => {
             let link = Link::from_parameters(&parameters)?;
-            Reply::Screen(
-                lab.insert(WebLab::open(&link, Size { width, height })?)
-                    .screen(),
-            )
+            let needed = Module::for_scenario(&link.scenario)?;
+            if needed.name != module.name {
+                return Ok(Reply::Switch {
+                    module: needed.name,
+                    handover: None,
+                });
+            }
+            let opened = WebLab::open_with(nodes, &link, Size { width, height })?;
+            Reply::Screen(lab.insert(opened).screen())
         }
-        (Message::Request(request), Some(lab)) => match lab.handle(request) {
-            Flow::GoOn => Reply::Screen(lab.screen()),
-            Flow::Leave => Reply::Leave,
-        },
+        (Message::Resume(handover, width, height), lab) => {
+            let resumed = WebLab::resume(nodes, &handover, Size { width, height });
+            Reply::Screen(lab.insert(resumed).screen())
+        }
+        (Message::Request(request), Some(lab)) => {
+            match (lab.handle(request), lab.take_handover()) {
+                (_, Some(handover)) => Reply::Switch {
+                    module: Module::for_scenario(&handover.scenario)?.name,
+                    handover: Some(handover),
+                },
+                (Flow::GoOn, None) => Reply::Screen(lab.screen()),
+                (Flow::Leave, None) => Reply::Leave,
+            }
+        }
         (Message::CheckLink, Some(lab)) => Reply::LinkIsExact(lab.link_is_exact()),
         (_, None) => return Err("no lab is open".to_owned()),
     })
@@ -98,14 +159,14 @@ pub extern "C" fn scenario_count() -> u32 {
     CATALOG.len() as u32
 }
 
-/// Runs a scenario of the catalog to its end, and returns the digest of its trace.
+/// Runs a scenario of the catalog to its end, and returns the digest of its trace. Returns `None`,
+/// which is exported as 0, if `nodes` lacks its protocol.
 ///
 /// # Panics
 /// If the index is out of range.
-#[unsafe(no_mangle)]
-pub extern "C" fn digest_of(scenario_index: u32, seed: u64) -> u64 {
+pub fn digest_of(nodes: &'static [Nodes], scenario_index: u32, seed: u64) -> Option<u64> {
     let entry = &CATALOG[scenario_index as usize];
-    let mut run = open(entry.name, entry.load(), Seed(seed), Keep::Digest);
+    let mut run = Variant::from_catalog(entry, nodes)?.open(Seed(seed), Keep::Digest);
     run.run_to_end();
-    run.digest()
+    Some(run.digest())
 }

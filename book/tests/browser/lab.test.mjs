@@ -18,6 +18,11 @@ function nativeDigest(keys, { scenario = SCENARIO, seed = "1" } = {}) {
     return seedbed("picture", scenario, "--seed", seed, "--at", "70ms", `--keys=${keys}`).match(/>([0-9a-f]{16})</)[1];
 }
 
+/** The digest at the end of a native run. */
+function runDigest(scenario) {
+    return JSON.parse(seedbed("run", scenario, "--format", "json")).digest;
+}
+
 function withLab(options, body) {
     return withPage(options, async (page) => {
         await page.goto(PAGE);
@@ -41,13 +46,36 @@ function findCutOff() {
 describe("the lab in the page", () => {
     after(shutDown);
 
-    test("is under 1.5 MB gzipped", (t) => {
-        const folder = path.join(SITE, "lab");
-        assert(fs.existsSync(path.join(folder, "module.js")), "build the book with `cargo book`");
-        const bytes = fs.readdirSync(folder).reduce((sum, name) => sum + gzipSync(fs.readFileSync(path.join(folder, name))).length, 0);
-        t.diagnostic(`${bytes} bytes`);
-        assert(bytes < 1_500_000);
+    test("is under 1.5 MB gzipped with each of its modules", (t) => {
+        const [scripts, modules] = ["lab", "lab/modules"].map((folder) => path.join(SITE, folder));
+        assert(fs.existsSync(modules), "build the book with `cargo book`");
+        const sizes = (folder) => fs.readdirSync(folder, { withFileTypes: true }).filter((it) => it.isFile())
+            .map(({ name }) => [name, gzipSync(fs.readFileSync(path.join(folder, name))).length]);
+        const shared = sizes(scripts).reduce((sum, [, bytes]) => sum + bytes, 0);
+        assert(sizes(modules).length > 1);
+        for (const [name, bytes] of sizes(modules)) {
+            t.diagnostic(`${name}: ${shared + bytes} bytes`);
+            assert(shared + bytes < 1_500_000, name);
+        }
     });
+
+    test("loads one module, and another only when the catalog or a link needs it", () => withLab(DESKTOP, async (lab, page) => {
+        const loaded = () => page.locator("script[src*='/modules/']").evaluateAll((all) => all.map((it) => it.src.split("/").at(-1)));
+        assert.deepEqual(await loaded(), ["single-leader.js"]);
+        await lab.button("Catalog").click();
+        await lab.press(..."/ddia/5-10", "Enter");
+        await lab.idle();
+        await lab.press("G");
+        assert.equal(await lab.digest(), runDigest("ddia/5-10"));
+        assert.deepEqual(await loaded(), ["single-leader.js", "leaderless.js"]);
+
+        await page.goto(`${PAGE}#lab-1?scenario=ddia/5-7`);
+        await lab.figure.locator(".lab-text", { hasText: "ddia/5-7" }).waitFor({ state: "attached" });
+        assert.equal(await lab.digest(), runDigest("ddia/5-7"));
+        await lab.button("Reset").click();
+        assert.equal(await lab.digest(), nativeDigest(""));
+        assert.deepEqual(await loaded(), ["single-leader.js", "leaderless.js", "multi-leader.js"]);
+    }));
 
     test("takes keys as the native program does, and returns them on Esc", () => withLab(DESKTOP, async (lab, page) => {
         assert.match(await lab.text(), /70\.000 ms/);
@@ -70,7 +98,6 @@ describe("the lab in the page", () => {
         await lab.display.focus();
         await lab.press(..."+++++++ ");
         await lab.figure.locator(".lab-text", { hasText: "■ ended" }).waitFor();
-        const runDigest = (scenario) => JSON.parse(seedbed("run", scenario, "--format", "json")).digest;
         assert.equal(await lab.digest(), runDigest(SCENARIO));
         await lab.button("Catalog").click();
         await lab.press(..."/ddia/5-5", "Enter", "G");
@@ -141,7 +168,7 @@ describe("the lab in the page", () => {
         assert.equal(await (await Lab.on(page)).digest(), nativeDigest(""));
     }));
 
-    const serveModule = (response) => (page) => page.route("**/module.js", (route) => route.fulfill(response));
+    const serveModule = (response) => (page) => page.route("**/modules/*.js", (route) => route.fulfill(response));
     for (const [name, options, obstruct, status] of [
         ["without JavaScript", { javaScriptEnabled: false }, null, /recorded picture of the lab/],
         ["without WebAssembly", {}, (page) => page.addInitScript(() => delete window.WebAssembly), /no WebAssembly/],

@@ -185,7 +185,7 @@ pub(crate) struct ClusterSpec<'a> {
 }
 
 /// The functions that depend on a protocol's node type and need no running cluster.
-#[derive(Clone, Copy)]
+#[derive(Clone, Copy, Debug)]
 pub(crate) struct NodeType {
     /// Builds a cluster whose nodes have not booted yet.
     pub(crate) start: fn(&ClusterSpec<'_>) -> Box<dyn Cluster>,

@@ -35,6 +35,8 @@ pub use crate::session::comparison::compare;
 pub use operation::operation_examples;
 pub use seedbed_sim::MessageAction;
 
+use crate::catalog;
+use crate::families::Nodes;
 use crate::file::model::{ChangeAction, Suggestion, TimedChange};
 use crate::file::settings::Settings;
 use crate::file::write::change::change_table;
@@ -52,6 +54,8 @@ pub struct Variant {
     text: Arc<str>,
     scenario: Arc<Scenario>,
     protocols: Protocols,
+    /// The built-in protocols that it and its derived variants can run. They include its own.
+    nodes: &'static [Nodes],
 }
 
 /// One thing to change in a run.
@@ -121,8 +125,23 @@ impl Variant {
         Ok(Self {
             scenario: Arc::new(file::parse_among(protocols, name, text)?),
             protocols,
+            nodes: Nodes::ALL,
             name: name.into(),
             text: text.into(),
+        })
+    }
+
+    /// Reads a scenario of the catalog for a program that has only `nodes`. Returns `None` if its
+    /// protocol is not among them.
+    pub fn from_catalog(entry: &catalog::Entry, nodes: &'static [Nodes]) -> Option<Self> {
+        let scenario = entry.load();
+        scenario.cluster.protocol.node_type(nodes)?;
+        Some(Self {
+            name: entry.name.into(),
+            text: entry.text.into(),
+            scenario: Arc::new(scenario),
+            protocols: Protocols::BUILT_IN,
+            nodes,
         })
     }
 
@@ -148,7 +167,17 @@ impl Variant {
 
     /// A run of this variant, at its start.
     pub fn open(&self, seed: Seed, keep: Keep) -> Box<dyn Session> {
-        session::open(&self.name, self.scenario().clone(), seed, keep)
+        self.open_changed(self.scenario().clone(), seed, keep)
+    }
+
+    /// A run of a scenario that was derived from this variant, at its start.
+    pub(crate) fn open_changed(
+        &self,
+        scenario: Scenario,
+        seed: Seed,
+        keep: Keep,
+    ) -> Box<dyn Session> {
+        session::open_with_nodes(self.nodes, &self.name, scenario, seed, keep, &())
     }
 
     /// Derives a variant with one more change. `run` is a run of this variant, at the moment of the change.
@@ -178,13 +207,23 @@ impl Variant {
     /// Applies assignments, `PATH=VALUE`, from the start of the run.
     ///
     /// # Errors
-    /// The same as for [`edit::apply`].
+    /// The same as for [`edit::apply`], and if the program lacks the nodes of the new protocol.
     pub fn with_settings(&self, assignments: &[String]) -> Result<Self, edit::EditError> {
         if assignments.is_empty() {
             return Ok(self.clone());
         }
         let (text, scenario) =
             edit::apply_among(self.protocols, &self.name, &self.text, assignments)?;
+        let protocol = &scenario.cluster.protocol;
+        if protocol.node_type(self.nodes).is_none() {
+            return Err(edit::EditError::Assignment {
+                assignment: "cluster.protocol".to_owned(),
+                reason: format!(
+                    "`{}` is not available here; use the lab in a terminal",
+                    protocol.name()
+                ),
+            });
+        }
         Ok(Self {
             text: text.into(),
             scenario: Arc::new(scenario),

@@ -97,12 +97,14 @@ impl BranchPoint<'_> {
     fn restarts(&self, variant: &Variant) -> Option<String> {
         let scenario = variant.scenario();
         let old = scenario.configuration_at(self.view.now);
-        let names: Vec<String> = reconfigured_nodes(old, scenario.configuration_at(self.instant()))
-            .iter()
-            .map(|id| &self.view.nodes[id.index()])
-            .filter(|node| matches!(node.state, NodeState::Up | NodeState::Paused))
-            .map(|node| node.name.clone())
-            .collect();
+        let node_type = old.cluster.protocol.node_type(variant.nodes)?;
+        let names: Vec<String> =
+            reconfigured_nodes(node_type, old, scenario.configuration_at(self.instant()))
+                .iter()
+                .map(|id| &self.view.nodes[id.index()])
+                .filter(|node| matches!(node.state, NodeState::Up | NodeState::Paused))
+                .map(|node| node.name.clone())
+                .collect();
         match names.len() {
             0 => None,
             count if count == scenario.node_count() => Some("restarts all nodes".to_owned()),

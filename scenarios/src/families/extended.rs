@@ -17,7 +17,6 @@ use super::external::ErasedFamily;
 use super::unused::UnusedSettings;
 use super::wiring::Wiring;
 use super::{Ability, External, Family, Protocol, Upstream};
-use crate::cluster::NodeType;
 use crate::file::cluster::Members;
 use crate::file::model::{Replica, Scenario};
 use crate::file::reader::Table;
@@ -96,10 +95,6 @@ impl<E: Extension> Extended<E> {
 }
 
 impl<E: Extension> ErasedFamily for Extended<E> {
-    fn node_type(&self) -> NodeType {
-        E::standard().node_type()
-    }
-
     fn boxed_clone(&self) -> Box<dyn ErasedFamily> {
         Box::new(self.clone())
     }

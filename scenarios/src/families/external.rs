@@ -16,19 +16,21 @@ use super::{Ability, Family, Protocol, declared};
 use crate::cluster::{Hosted, NodeType};
 use crate::file::cluster::Members;
 use crate::file::model::Scenario;
-use crate::file::{REPLICAS_MAX, reader, write::text};
+use crate::file::{Protocols, REPLICAS_MAX, reader, write::text};
 
 /// What scenario files need to know about a protocol of your own.
 ///
-/// Read a file with [`parse_for`](crate::file::parse_for). [Sessions](crate::session::open) and
-/// [sweeps](crate::sweep::run) then run it like any other scenario. The book's chapter "A protocol
-/// of your own" has a complete example.
+/// Call `seedbed::cli::main_with` from your `main` to get the whole `seedbed` program for it. To
+/// use it as a library, read a file with [`parse_for`](crate::file::parse_for) and run it like any
+/// other scenario. The book's chapter "A protocol of your own" has a complete example.
 pub trait ExternalProtocol: Hosted {
     /// Its own settings, or `()` if it has none.
     type Settings: Clone + Debug + Default + PartialEq + Send + Sync + UnwindSafe + RefUnwindSafe;
 
     /// The value of `protocol` in `[cluster]`.
     const NAME: &'static str;
+    /// The shell command that starts your program. Printed replay commands begin with it.
+    const PROGRAM: &'static str = "cargo run -q --";
     /// How many replicas a file may ask for.
     const REPLICAS: RangeInclusive<usize> = 1..=REPLICAS_MAX;
     /// The fields that it adds to `[cluster]`. `Form::Structured` is not supported.
@@ -66,6 +68,11 @@ impl External {
         })
     }
 
+    /// The protocols that can read a file that names this one.
+    pub(crate) fn protocols(&self) -> Protocols {
+        self.family.protocols()
+    }
+
     fn settings<P: ExternalProtocol>(&self) -> Option<&P::Settings> {
         let family: &dyn Any = &*self.family;
         Some(&family.downcast_ref::<FamilyOf<P>>()?.0)
@@ -100,10 +107,18 @@ impl Debug for External {
 pub(super) trait ErasedFamily:
     Family + Any + Send + Sync + UnwindSafe + RefUnwindSafe
 {
-    fn node_type(&self) -> NodeType;
     fn boxed_clone(&self) -> Box<dyn ErasedFamily>;
     fn equals(&self, other: &External) -> bool;
     fn as_debug(&self) -> &dyn Debug;
+
+    /// Its own nodes; `None` if it runs those of a built-in protocol.
+    fn node_type(&self) -> Option<NodeType> {
+        None
+    }
+
+    fn protocols(&self) -> Protocols {
+        Protocols::BUILT_IN
+    }
 
     /// The built-in protocol whose nodes it runs, if it only adds settings to one.
     fn built_in(&self) -> Option<Protocol> {
@@ -114,8 +129,12 @@ pub(super) trait ErasedFamily:
 struct FamilyOf<P: ExternalProtocol>(P::Settings);
 
 impl<P: ExternalProtocol> ErasedFamily for FamilyOf<P> {
-    fn node_type(&self) -> NodeType {
-        NodeType::of::<P>()
+    fn node_type(&self) -> Option<NodeType> {
+        Some(NodeType::of::<P>())
+    }
+
+    fn protocols(&self) -> Protocols {
+        Protocols::with::<P>()
     }
 
     fn boxed_clone(&self) -> Box<dyn ErasedFamily> {

@@ -12,7 +12,7 @@
 //!        ├─► Protocol         its settings, as a scenario holds them
 //!        ├─► Family           what files, shrinking and warnings ask of it
 //!        ├─► OnNodes          code that is generic over its nodes: other hosts
-//!        └─► NodeType         how a session starts its cluster
+//!        └─► Nodes            how a session starts its cluster
 //! ```
 //!
 //! - **Settings** are declared beside the protocol, [once](seedbed_protocols::settings), and read, written and put back to their
@@ -37,6 +37,7 @@ pub(crate) mod declared;
 mod extended;
 mod external;
 mod milestones;
+mod nodes;
 pub(crate) mod recorders;
 pub(crate) mod services;
 pub(crate) mod statements;
@@ -61,6 +62,7 @@ pub use external::{External, ExternalProtocol};
 pub use leaderless::Settings as Leaderless;
 pub(crate) use leaderless::quorums_alone;
 pub use multi_leader::Settings as MultiLeader;
+pub use nodes::Nodes;
 pub use seedbed_protocols::replication::single_leader::apply::{Apply, Order};
 pub use seedbed_protocols::replication::single_leader::{
     Acknowledgement, Arbitration, Choice, Choose, CommitPoint, Guard, Guarded, Keep, Level,
@@ -88,6 +90,11 @@ macro_rules! families {
         /// The protocols as they are by default, by the names that files use.
         pub(crate) const CATALOG: &Catalog =
             &[$($(#[cfg($cfg)])? ($name, || Protocol::$variant($module::standard()))),+];
+
+        const NODES: &[Nodes] = &[$($(#[cfg($cfg)])? Nodes {
+            protocol: $name,
+            node_type: NodeType::of::<$module::Node>(),
+        }),+];
 
         impl Protocol {
             /// Its name in files.
@@ -122,14 +129,6 @@ macro_rules! families {
             /// The kinds of its notes, by which faults name them.
             pub fn note_kinds(&self) -> &'static [&'static str] {
                 self.family().note_kinds()
-            }
-
-            /// Returns the functions that depend on the type of the protocol's nodes.
-            pub(crate) fn node_type(&self) -> NodeType {
-                match self {
-                    $($(#[cfg($cfg)])? Self::$variant(_) => NodeType::of::<$module::Node>(),)+
-                    Self::External(external) => external.family.node_type(),
-                }
             }
 
             /// Calls whoever is generic over nodes with those of this protocol.

@@ -1,5 +1,6 @@
 //! The set of protocols that a scenario file may name.
 
+use super::Scenario;
 use crate::families::{CATALOG, External, ExternalProtocol, Protocol};
 
 /// A protocol's name in files, and the function that returns its default settings.
@@ -29,7 +30,7 @@ impl Protocols {
         Self {
             external: Some((P::NAME, External::standard::<P>)),
             has_built_in: true,
-            program: "cargo run -q --",
+            program: P::PROGRAM,
         }
     }
 
@@ -38,6 +39,14 @@ impl Protocols {
         Self {
             has_built_in: false,
             ..Self::with::<P>()
+        }
+    }
+
+    /// The protocols that can read the text of `scenario`.
+    pub fn of(scenario: &Scenario) -> Self {
+        match &scenario.cluster.protocol {
+            Protocol::External(external) => external.protocols(),
+            _ => Self::BUILT_IN,
         }
     }
 

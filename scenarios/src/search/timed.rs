@@ -11,7 +11,7 @@ use toml_edit::{DocumentMut, InlineTable, Value};
 use crate::file::duration::parse_nanos;
 use crate::file::model::Scenario;
 use crate::file::write::text;
-use crate::file::{parse, write};
+use crate::file::{Protocols, parse_among, write};
 
 /// One entry, which prints as in a file.
 #[derive(Clone, Debug)]
@@ -87,7 +87,7 @@ pub(super) fn replace(scenario: &mut Scenario, settings: &[TimedSetting]) -> Opt
         let own = settings.iter().filter(|it| it.list == list);
         entries.extend(own.map(|it| it.entry.clone()));
     }
-    let changed = parse("", &document.to_string()).ok()?;
+    let changed = parse_among(Protocols::of(scenario), "", &document.to_string()).ok()?;
     scenario.cluster.protocol = changed.cluster.protocol;
     Some(())
 }

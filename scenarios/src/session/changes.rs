@@ -8,7 +8,7 @@ use super::core::Core;
 use super::event_text;
 use super::faults::FaultEntry;
 use super::plan::Plan;
-use crate::cluster::StepLog;
+use crate::cluster::{NodeType, StepLog};
 use crate::file::model::{ChangeAction, FaultSelector, MessageSelector, Scenario};
 use crate::file::write::kind_in_files;
 
@@ -59,7 +59,7 @@ impl Core {
         let old = plan.scenario.configuration_after(index);
         let new = plan.scenario.configuration_after(index + 1);
         self.cluster.reconfigure(old, new);
-        for id in reconfigured_nodes(old, new) {
+        for id in reconfigured_nodes(plan.node_type, old, new) {
             let client = new.client_index(id);
             if !client.is_some_and(|it| self.lifecycle.driver.is_busy(it)) {
                 self.restart(plan, id, log);
@@ -155,12 +155,16 @@ fn find_fault(entries: &[FaultEntry], selector: &FaultSelector) -> Option<FaultI
 }
 
 /// The nodes whose process must restart to go from one configuration to another.
-pub(crate) fn reconfigured_nodes(old: &Scenario, new: &Scenario) -> Vec<NodeId> {
+pub(crate) fn reconfigured_nodes(
+    node_type: NodeType,
+    old: &Scenario,
+    new: &Scenario,
+) -> Vec<NodeId> {
     // Some protocols give every node the clients' timeout, but only clients use it.
     let timeout_differs = old.cluster.client_timeout != new.cluster.client_timeout;
     let mut new = new.clone();
     new.cluster.client_timeout = old.cluster.client_timeout;
-    let same = (old.cluster.protocol.node_type().same_configs)(old, &new);
+    let same = (node_type.same_configs)(old, &new);
     old.node_ids()
         .filter(|id| !same[id.index()] || (timeout_differs && old.client(*id).is_some()))
         .collect()

@@ -94,7 +94,7 @@ pub(super) struct Core {
 impl Core {
     pub(super) fn new(plan: &Plan, planted: &dyn Any) -> Self {
         let scenario = &plan.scenario;
-        let cluster = (scenario.cluster.protocol.node_type().start)(&ClusterSpec {
+        let cluster = (plan.node_type.start)(&ClusterSpec {
             scenario,
             seed: plan.seed,
             trace: plan.trace,

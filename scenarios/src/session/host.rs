@@ -35,7 +35,7 @@ use super::reports::{End, facts};
 use crate::bounds::{self, RunSeen};
 use crate::cluster::requests::Requests;
 use crate::cluster::{Call, Invoked, disk_times, node_specs};
-use crate::families::OnNodes;
+use crate::families::{Nodes, OnNodes};
 use crate::file::model::Scenario;
 use crate::report::Report;
 
@@ -123,7 +123,7 @@ fn staged<P: Hosted>(name: &str, scenario: Scenario, seed: Seed) -> Staged<P> {
         network: scenario.network.clone(),
         seed,
         play: Play::new(
-            Plan::new(name.to_owned(), scenario, seed, TraceLevel::Off),
+            Plan::new(Nodes::ALL, name.to_owned(), scenario, seed, TraceLevel::Off),
             Box::new(replicas_of),
         ),
     }

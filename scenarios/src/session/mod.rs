@@ -59,7 +59,7 @@ pub(crate) use self::driver::first_key;
 pub(crate) use self::incidents::{checker_name, outages_for};
 pub use self::labels::NodeLabels;
 use crate::bounds::{MeasureEntry, Subject};
-use crate::families::Planted;
+use crate::families::{Nodes, Planted};
 use crate::file::model::Scenario;
 use crate::history::{History, Operation};
 use crate::nemesis::Kind;
@@ -304,11 +304,23 @@ pub(crate) fn open_with_bug(
     keep: Keep,
     planted: &dyn Any,
 ) -> Box<dyn Session> {
+    open_with_nodes(Nodes::ALL, name, scenario, seed, keep, planted)
+}
+
+/// Like [`open_with_bug`], but links only `nodes`, which must include the scenario's protocol.
+pub(crate) fn open_with_nodes(
+    nodes: &[Nodes],
+    name: &str,
+    scenario: Scenario,
+    seed: Seed,
+    keep: Keep,
+    planted: &dyn Any,
+) -> Box<dyn Session> {
     let trace = match keep {
         Keep::Digest | Keep::Messages => TraceLevel::Digest,
         Keep::Everything => TraceLevel::Full,
     };
-    let mut plan = plan::Plan::new(name.to_owned(), scenario, seed, trace);
+    let mut plan = plan::Plan::new(nodes, name.to_owned(), scenario, seed, trace);
     plan.logs_messages = keep == Keep::Messages;
     Box::new(run::Run::new(plan, planted))
 }

@@ -4,7 +4,8 @@ use std::sync::Arc;
 
 use seedbed_sim::{NodeId, Seed, TraceLevel};
 
-use crate::cluster::StepLog;
+use crate::cluster::{NodeType, StepLog};
+use crate::families::Nodes;
 use crate::file::model::{Scenario, When};
 use crate::nemesis;
 
@@ -17,6 +18,7 @@ pub(super) struct Plan {
     pub(super) scenario: Scenario,
     /// What the nemeses do in this run.
     pub(super) nemeses: Vec<nemesis::Drawn>,
+    pub(super) node_type: NodeType,
     pub(super) seed: Seed,
     /// The nodes' names, in the order of their ids.
     pub(super) names: Vec<String>,
@@ -36,7 +38,14 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    pub(super) fn new(name: String, scenario: Scenario, seed: Seed, trace: TraceLevel) -> Self {
+    pub(super) fn new(
+        nodes: &[Nodes],
+        name: String,
+        scenario: Scenario,
+        seed: Seed,
+        trace: TraceLevel,
+    ) -> Self {
+        let node_type = scenario.cluster.protocol.node_type(nodes);
         let nemeses = nemesis::draw(&scenario, seed);
         let scenario = nemesis::made_explicit(scenario, &nemeses);
         let names: Vec<String> = scenario
@@ -60,6 +69,7 @@ impl Plan {
             name,
             scenario,
             nemeses,
+            node_type: node_type.expect("the caller has the nodes of the protocol"),
             seed,
             names,
             trace,

@@ -9,19 +9,32 @@ use seedbed_scenarios::session::{Keep, Session};
 use seedbed_scenarios::sweep::{self, Header, LiveSweep, Repeat, Seeds, Until};
 use seedbed_scenarios::{catalog, file};
 use seedbed_sim::Seed;
+use serde::{Deserialize, Serialize};
 
 use super::runs::{self, Branching, Opener};
 use super::tasks::{Message, Slices, once};
 use super::{Host, Stage};
+use crate::actions::Action;
 use crate::draw;
 use crate::model::{Explanation, Goal, Lab, Work};
 use crate::panels::PanelId;
 use crate::text::{self, Pattern};
-use crate::theme;
 use crate::update::{Effect, Input, Reply, receive};
+use crate::{theme, tour};
 
 /// A sweep's job runs seeds until it has seen this many events, and then yields.
 const SWEEP_SLICE_EVENTS: u64 = 10_000;
+
+/// A request to open a scenario of the catalog, for a lab that has the nodes of its protocol.
+#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
+pub struct Handover {
+    /// The scenario's name.
+    pub scenario: String,
+    /// The index of the suggestion to apply.
+    pub(crate) suggestion: Option<u8>,
+    /// Whether the scenario is opened for the tour.
+    pub(crate) is_tour: bool,
+}
 
 /// Whether an effect has to wait for the lookahead.
 pub(super) fn needs_the_end(effect: &Effect) -> bool {
@@ -41,11 +54,7 @@ pub(super) fn needs_the_end(effect: &Effect) -> bool {
 impl Host {
     pub(super) fn apply(&mut self, effect: Effect) {
         let reply = match effect {
-            Effect::Open(name) => {
-                let entry = catalog::find(&name).expect("the interface lists only the catalog");
-                let variant = Variant::parse(&name, entry.text).expect("the catalog is valid");
-                return self.open(variant, 1, None);
-            }
+            Effect::Open(name) => return self.open_from_catalog(name),
             Effect::AfterLookahead(action) => return self.handle(Input::Do(action)),
             Effect::Stop(work) => return self.tasks.stop(work),
             Effect::Close => return self.close(),
@@ -74,6 +83,23 @@ impl Host {
             other => return self.start(other),
         };
         receive(&mut self.model, reply.unwrap_or_else(Reply::Refused));
+    }
+
+    fn open_from_catalog(&mut self, name: String) {
+        let entry = catalog::find(&name).expect("the interface lists only the catalog");
+        if let Some(variant) = Variant::from_catalog(entry, self.nodes()) {
+            return self.open_variant(variant, 1);
+        }
+        // The remaining effects were meant for the new run.
+        let suggestion = self.effects.drain(..).find_map(|effect| match effect {
+            Effect::AfterLookahead(Action::Suggestion(index)) => Some(index),
+            _ => None,
+        });
+        self.handover = Some(Handover {
+            is_tour: self.model.tour.take().is_some() && name == tour::SCENARIO,
+            scenario: name,
+            suggestion,
+        });
     }
 
     pub(super) fn look_ahead(&mut self, steps_max: u64) {

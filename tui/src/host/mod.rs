@@ -14,12 +14,14 @@ mod platform;
 mod runs;
 mod tasks;
 
+pub use effects::Handover;
 pub use platform::{Headless, Job, Platform, Stage};
 
 use std::collections::VecDeque;
 
 use seedbed_scenarios::course::Simulation;
 use seedbed_scenarios::experiment::{Change, Variant};
+use seedbed_scenarios::families::Nodes;
 use seedbed_scenarios::session::{Keep, Session};
 
 use self::runs::Opener;
@@ -54,6 +56,8 @@ pub struct Host {
     tasks: Tasks,
     effects: VecDeque<Effect>,
     inputs: VecDeque<Input>,
+    /// The last request for a scenario whose nodes the platform lacks.
+    pub(crate) handover: Option<Handover>,
 }
 
 impl Host {
@@ -69,12 +73,30 @@ impl Host {
             tasks: Tasks::default(),
             effects: VecDeque::new(),
             inputs: VecDeque::new(),
+            handover: None,
         }
     }
 
     /// Opens a scenario at its start. An exercise's planted bug stays in all of its branches and seeds.
     pub fn open(&mut self, variant: Variant, seed: u64, exercise: Option<Simulation>) {
         self.opener = Opener::new(exercise);
+        self.start_run(variant, seed);
+    }
+
+    /// Opens a scenario that is not an exercise. This links only the nodes that `variant` has.
+    pub(crate) fn open_variant(&mut self, variant: Variant, seed: u64) {
+        self.opener = Opener::default();
+        self.start_run(variant, seed);
+    }
+
+    /// See [`Platform::nodes`].
+    pub(crate) fn nodes(&self) -> &'static [Nodes] {
+        self.platform.nodes()
+    }
+
+    /// The opener is not a parameter, because the optimiser would then copy the vtable of an
+    /// exercise's opener into this function, and every protocol would be linked with it.
+    fn start_run(&mut self, variant: Variant, seed: u64) {
         let session = self.opener.open(&variant, seed, Keep::Everything);
         let reply = Reply::Opened(variant, runs::plain_view(&*session));
         self.take(Message::Replaced(session, reply));

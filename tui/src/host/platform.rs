@@ -2,6 +2,7 @@
 
 use ratatui::buffer::Buffer;
 use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::families::Nodes;
 use seedbed_scenarios::search::why;
 use seedbed_scenarios::session::Session;
 use seedbed_scenarios::view::{ExplanationView, IncidentView};
@@ -39,6 +40,11 @@ pub trait Platform {
         &[why::confirm]
     }
 
+    /// The nodes with which scenarios of the catalog are opened. A web page has only some.
+    fn nodes(&self) -> &'static [Nodes] {
+        Nodes::ALL
+    }
+
     /// Writes a new file.
     fn save(&self, _file: &str, _contents: &[u8]) -> Result<(), String> {
         Err(NEEDS_TERMINAL.to_owned())
@@ -55,7 +61,7 @@ pub trait Platform {
     }
 }
 
-/// No threads and no side effects: for web pages and pictures.
+/// No threads and no side effects: for pictures and tests.
 #[derive(Clone, Copy, Debug)]
 pub struct Headless;
 

@@ -24,11 +24,19 @@ pub(super) const UNASKED_STEPS_MAX: u64 = 2_000_000;
 
 /// Opens runs, with an exercise's planted bug if there is one.
 #[derive(Clone, Default)]
-pub(super) struct Opener(Option<Arc<Simulation>>);
+pub(super) struct Opener(Option<Arc<OpenWithBug>>);
+
+/// Hides the [`Simulation`], whose `open_changed` would link every protocol into a web page.
+type OpenWithBug = dyn Fn(&Variant, u64, Keep) -> Box<dyn Session> + Send + Sync;
 
 impl Opener {
     pub(super) fn new(exercise: Option<Simulation>) -> Self {
-        Self(exercise.filter(Simulation::has_bug).map(Arc::new))
+        let Some(exercise) = exercise.filter(Simulation::has_bug) else {
+            return Self(None);
+        };
+        Self(Some(Arc::new(move |variant: &Variant, seed, keep| {
+            exercise.open_changed(variant.scenario().clone(), seed, keep)
+        })))
     }
 
     pub(super) fn has_bug(&self) -> bool {
@@ -37,7 +45,7 @@ impl Opener {
 
     pub(super) fn open(&self, variant: &Variant, seed: u64, keep: Keep) -> Box<dyn Session> {
         match &self.0 {
-            Some(exercise) => exercise.open_changed(variant.scenario().clone(), seed, keep),
+            Some(open) => open(variant, seed, keep),
             None => variant.open(Seed(seed), keep),
         }
     }

@@ -19,17 +19,19 @@ use std::time::Duration;
 use ratatui::layout::Position;
 use seedbed_scenarios::catalog;
 use seedbed_scenarios::experiment::Variant;
+use seedbed_scenarios::families::Nodes;
 use serde::{Deserialize, Serialize};
 
 use crate::actions::{Action, Key, REGISTRY, TimeAction};
-use crate::host::{Flow, Headless, Host};
+use crate::host::{Flow, Host, Platform};
 use crate::layout::Size;
-use crate::model::{Catalog, Goal, Model, Moment, Parent};
+use crate::model::{Catalog, Entry, Goal, Model, Moment, Parent};
 use crate::panels::PanelId;
 use crate::theme::Theme;
 use crate::update::Input;
 use crate::{canvas, draw, picture};
 
+pub use crate::host::Handover;
 pub use link::Link;
 
 /// The actions that a page does not offer. Its colours follow those of the book.
@@ -98,19 +100,37 @@ pub struct WebLab {
     pub host: Host,
 }
 
+/// A platform without threads or side effects, which has only these nodes.
+struct WebPage(&'static [Nodes]);
+
+impl Platform for WebPage {
+    fn nodes(&self) -> &'static [Nodes] {
+        self.0
+    }
+}
+
 impl WebLab {
     /// Opens the run of a link, goes to its moment and presses its keys.
     ///
     /// # Errors
     /// If the scenario is unknown, a setting is invalid, or one of the keys leaves the lab.
     pub fn open(link: &Link, size: Size) -> Result<Self, String> {
+        Self::open_with(Nodes::ALL, link, size)
+    }
+
+    /// Like [`open`](Self::open), for a lab that can run only the protocols of `nodes`.
+    ///
+    /// # Errors
+    /// The same as for [`open`](Self::open), and if the scenario has another protocol.
+    pub fn open_with(nodes: &'static [Nodes], link: &Link, size: Size) -> Result<Self, String> {
         let entry = catalog::find(&link.scenario).map_err(|unknown| unknown.to_string())?;
-        let variant = Variant::parse(entry.name, entry.text).expect("the catalog is valid");
+        let variant = Variant::from_catalog(entry, nodes)
+            .ok_or_else(|| format!("this lab does not have the protocol of {}", entry.name))?;
         let mut host = Host::new(
             Model::new(size, Theme::Dark, Parent::WebPage),
-            Box::new(Headless),
+            Box::new(WebPage(nodes)),
         );
-        host.open(variant, link.seed, None);
+        host.open_variant(variant, link.seed);
         host.set(&link.settings)?;
         host.seek(match (link.step, link.at) {
             (Some(step), Some(at)) => Goal::Moment(Moment { at, step }),
@@ -122,6 +142,29 @@ impl WebLab {
         host.press(&link.keys)?;
         host.work();
         Ok(Self { host })
+    }
+
+    /// Lists the catalog, and opens the scenario that another lab could not run.
+    pub fn resume(nodes: &'static [Nodes], handover: &Handover, size: Size) -> Self {
+        let mut host = catalog_host(nodes, size);
+        let catalog = &mut host.model.catalog;
+        let is_wanted = |line: &Option<&Entry>| line.is_some_and(|it| it.name == handover.scenario);
+        if let Some(line) = catalog.shown().iter().position(is_wanted) {
+            catalog.selected = line;
+            let _ = host.send(match handover.suggestion {
+                _ if handover.is_tour => Input::Do(Action::Tour),
+                Some(index) => Input::Do(Action::Suggestion(index)),
+                None => Input::Key(Key::Enter),
+            });
+            host.work();
+        }
+        Self { host }
+    }
+
+    /// Takes the scenario that the last request asked for, if this lab lacks its protocol. Pass it
+    /// to [`resume`](Self::resume).
+    pub fn take_handover(&mut self) -> Option<Handover> {
+        self.host.handover.take()
     }
 
     /// Handles a request. Unknown keys and actions are ignored. The lab stays usable after [`Flow::Leave`].
@@ -137,9 +180,7 @@ impl WebLab {
             }
             Request::Tick(micros) => Some(Input::Tick(Duration::from_micros(micros))),
             Request::Catalog => {
-                let mut model = Model::new(self.host.model.size, Theme::Dark, Parent::Catalog);
-                model.catalog = Catalog::load();
-                self.host = Host::new(model, Box::new(Headless));
+                self.host = catalog_host(self.host.nodes(), self.host.model.size);
                 None
             }
         };
@@ -214,6 +255,12 @@ impl WebLab {
             })
             .collect()
     }
+}
+
+fn catalog_host(nodes: &'static [Nodes], size: Size) -> Host {
+    let mut model = Model::new(size, Theme::Dark, Parent::Catalog);
+    model.catalog = Catalog::load();
+    Host::new(model, Box::new(WebPage(nodes)))
 }
 
 fn key_named(name: &str) -> Option<Key> {

@@ -104,3 +104,57 @@ fn a_light_page_replaces_each_colour_with_that_of_the_light_theme() {
         assert!(css.contains(&rule), "lab.css lacks {rule}");
     }
 }
+
+const SINGLE_LEADER: &[Nodes] = &[Nodes::of("single-leader")];
+const LEADERLESS: &[Nodes] = &[Nodes::of("leaderless")];
+
+fn open_with(nodes: &'static [Nodes], scenario: &str) -> Result<WebLab, String> {
+    let link = Link::from_parameters(&[("scenario".to_owned(), scenario.to_owned())])?;
+    WebLab::open_with(nodes, &link, SIZE)
+}
+
+#[test]
+fn a_protocol_that_the_lab_lacks_is_refused_in_a_link_and_in_a_setting() {
+    let error = open_with(SINGLE_LEADER, "ddia/5-10").err().unwrap();
+    assert_eq!(error, "this lab does not have the protocol of ddia/5-10");
+    let settings = ["protocol=leaderless".to_owned()];
+    let scenario = "storage/hash-index";
+    open_with(Nodes::ALL, scenario)
+        .unwrap()
+        .host
+        .set(&settings)
+        .unwrap();
+    let error = open_with(SINGLE_LEADER, scenario)
+        .unwrap()
+        .host
+        .set(&settings)
+        .unwrap_err();
+    assert!(
+        error.contains("`leaderless` is not available here"),
+        "{error}"
+    );
+}
+
+#[test]
+fn another_lab_resumes_a_scenario_a_suggestion_or_the_tour_from_the_catalog() {
+    let search: Vec<String> = "/ddia/5-3".chars().map(String::from).collect();
+    let search: Vec<&str> = search.iter().map(String::as_str).collect();
+    for keys in [
+        vec!["Enter"],
+        vec!["ArrowDown", "A"],
+        [&search[..], &["Enter"]].concat(),
+    ] {
+        let [mut complete, mut partial] = [Nodes::ALL, LEADERLESS].map(|nodes| {
+            let mut lab = open_with(nodes, "ddia/5-10").unwrap();
+            assert_eq!(lab.handle(Request::Catalog), Flow::GoOn);
+            for key in &keys {
+                press(&mut lab, key);
+            }
+            lab
+        });
+        assert_eq!(complete.take_handover(), None);
+        let handover = partial.take_handover().unwrap();
+        let resumed = WebLab::resume(SINGLE_LEADER, &handover, SIZE);
+        assert_eq!(resumed.screen().text, complete.screen().text, "{keys:?}");
+    }
+}

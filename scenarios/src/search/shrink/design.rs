@@ -26,7 +26,7 @@ use seedbed_sim::Span;
 use crate::file::cluster::node_fields;
 use crate::file::model::{Apply, Partition, Protocol, Replica, Routing, Scenario, ServiceKind};
 use crate::file::settings::{Settings, change};
-use crate::file::{parse, write};
+use crate::file::{Protocols, parse_among, write};
 
 /// What decides what a cluster promises.
 #[derive(Clone, Debug, PartialEq)]
@@ -109,12 +109,13 @@ pub(crate) struct Other {
 /// which they are worth telling.
 pub(crate) fn others(scenario: &Scenario) -> Vec<Vec<Other>> {
     let text = write(scenario);
-    let known = Settings::of(&text);
+    let protocols = Protocols::of(scenario);
+    let known = Settings::among(protocols, &text);
     let other = |name: String, value: &'static str| {
         let place = known.find(&name).ok()?;
         let changed = change(&text, [(&place, value)]);
         // A value that does not go with the others makes no scenario.
-        let changed = parse("shrunk.toml", &changed).ok()?;
+        let changed = parse_among(protocols, "shrunk.toml", &changed).ok()?;
         (changed != *scenario).then(|| Other {
             setting: name.trim_start_matches("cluster.").to_owned(),
             value,

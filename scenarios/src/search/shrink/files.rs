@@ -3,14 +3,14 @@
 use std::borrow::Cow;
 
 use crate::file::model::{ChangeAction, Scenario};
-use crate::file::{parse, write};
+use crate::file::{Protocols, parse_among, write};
 
 /// The scenario that its file contains; `None` if that file is invalid.
 pub(super) fn reread(scenario: &Scenario) -> Option<Scenario> {
-    parse("shrunk.toml", &write(scenario)).ok()
+    parse_among(Protocols::of(scenario), "shrunk.toml", &write(scenario)).ok()
 }
 
-/// Whether a file can express a scenario. That is not so for a protocol of another crate, or for some models that programs build.
+/// Whether a file can express a scenario. That is not so for some models that programs build.
 pub(super) fn is_expressible(scenario: &Scenario) -> bool {
     let mut plain = scenario.clone();
     // Their assignments refer to the layout of the original text.

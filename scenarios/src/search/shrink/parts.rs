@@ -5,7 +5,7 @@ use seedbed_sim::{Fault, NodeId};
 use super::lab::Goal;
 use super::reduce::fewest;
 use crate::file::model::Scenario;
-use crate::file::{parse, write_without};
+use crate::file::{Protocols, parse_among, write_without};
 use crate::search::timed::{self, TimedSetting};
 
 /// A scenario with fewer of some of its parts: of those that are of no account by themselves.
@@ -152,7 +152,12 @@ pub(super) fn without_node(scenario: &Scenario, id: NodeId) -> Option<Scenario> 
     }
     without.faults.retain(|timed| !timed.faults.is_empty());
     without.cluster.protocol.family_mut().forget(id);
-    parse("shrunk.toml", &write_without(&without, id)).ok()
+    parse_among(
+        Protocols::of(&without),
+        "shrunk.toml",
+        &write_without(&without, id),
+    )
+    .ok()
 }
 
 /// Whether a fault makes sense without a node; a partition then goes between the others.

@@ -5,7 +5,7 @@ use std::fmt::Write as _;
 use serde::Serialize;
 
 use super::{Reason, Shrunk, Size};
-use crate::file::{Comments, write_with};
+use crate::file::{Comments, Protocols, write_with};
 
 /// What is said of a result where the search was ended.
 const NOT_LEAST: &str =
@@ -54,7 +54,8 @@ impl Shrunk {
         head.extend(self.verdict.story.iter().map(|line| format!("  {line}")));
         head.push(String::new());
         head.push(format!(
-            "Shrunk by `seedbed shrink {} --seed {} --keep {}`: {}.",
+            "Shrunk by `{} shrink {} --seed {} --keep {}`: {}.",
+            Protocols::of(&self.scenario).program(),
             self.name,
             self.seed.0,
             self.check,

@@ -14,7 +14,7 @@ use crate::search::shrink::{delivered_at_once, other_designs};
 use crate::search::timed::{self, TimedSetting};
 use crate::session::changes::{describe_assignments, describe_interception};
 use crate::session::evidence::{Recording, includes, missed_update};
-use crate::session::{self, Keep, Session};
+use crate::session::{Keep, Session};
 use crate::trace::{TraceEvent, What};
 use crate::view::{ExplanationView, IncidentKind, IncidentView};
 
@@ -41,6 +41,7 @@ enum Effect {
 }
 
 struct Runner<'a> {
+    variant: &'a Variant,
     seed: Seed,
     progress: Progress<'a>,
     runs: u64,
@@ -64,6 +65,7 @@ pub fn confirm(
         return;
     };
     let mut runner = Runner {
+        variant,
         seed,
         progress,
         runs: 0,
@@ -127,7 +129,7 @@ impl Runner<'_> {
         if self.runs == RUNS_MAX || !(self.progress)(STAGE, self.runs) {
             return None;
         }
-        let mut run = session::open("rerun", scenario.clone(), self.seed, keep);
+        let mut run = self.variant.open_changed(scenario.clone(), self.seed, keep);
         while run.step() {
             self.steps_left = self.steps_left.checked_sub(1)?;
             if self.steps_left.is_multiple_of(STEPS_BETWEEN_REPORTS)

@@ -1,0 +1,67 @@
+//! Which protocols each WebAssembly module contains.
+//!
+//! A new module needs a constant here, a file in `modules/` and an `[[example]]` in `Cargo.toml`.
+
+use seedbed_scenarios::catalog;
+use seedbed_scenarios::families::Nodes;
+
+/// The WebAssembly module for one part of the book.
+#[derive(Clone, Copy, Debug)]
+pub struct Module {
+    /// Its name, which is also the name of its Cargo example and of its script in the book.
+    pub name: &'static str,
+    /// The protocols that it can run.
+    pub protocols: &'static [&'static str],
+}
+
+/// The module for storage, replication lag, replication logs, failover and chains.
+pub const SINGLE_LEADER: Module = Module {
+    name: "single-leader",
+    protocols: &["single-leader", "chain", "tables"],
+};
+
+/// The module for conflicts and collaborative editing.
+pub const MULTI_LEADER: Module = Module {
+    name: "multi-leader",
+    protocols: &["multi-leader"],
+};
+
+/// The module for quorums.
+pub const LEADERLESS: Module = Module {
+    name: "leaderless",
+    protocols: &["leaderless"],
+};
+
+/// All modules. Each protocol of the catalog is in exactly one.
+pub const MODULES: [Module; 3] = [SINGLE_LEADER, MULTI_LEADER, LEADERLESS];
+
+impl Module {
+    /// Finds the module that runs a scenario of the catalog.
+    ///
+    /// # Errors
+    /// If the catalog has no such scenario, or no module has its protocol.
+    pub fn for_scenario(name: &str) -> Result<Self, String> {
+        let entry = catalog::find(name).map_err(|unknown| unknown.to_string())?;
+        let protocol = entry.load().cluster.protocol.name();
+        MODULES
+            .into_iter()
+            .find(|module| module.protocols.contains(&protocol))
+            .ok_or_else(|| format!("no module of the lab has the protocol `{protocol}`"))
+    }
+
+    /// The name of the file that Cargo builds.
+    pub fn file_name(self) -> String {
+        format!("{}.wasm", self.name.replace('-', "_"))
+    }
+
+    /// The nodes of its `N` protocols. Call this in a constant, so that no other nodes are linked.
+    pub const fn nodes<const N: usize>(self) -> [Nodes; N] {
+        let mut nodes = [Nodes::of(self.protocols[0]); N];
+        let mut index = 1;
+        while index < N {
+            nodes[index] = Nodes::of(self.protocols[index]);
+            index += 1;
+        }
+        nodes
+    }
+}
