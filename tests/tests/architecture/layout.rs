@@ -34,6 +34,7 @@ fn every_nested_crate_has_a_rule_for_its_imports() {
         .skip(1)
         .step_by(2)
         .filter(|member| !["book", "tests"].contains(&top_folder(member)))
+        .filter(|member| !member.ends_with("/tests"))
         .collect();
     assert_eq!(members, IMPORTS.map(|(name, _)| name).into());
 }
