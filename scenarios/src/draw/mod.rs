@@ -75,6 +75,12 @@ pub fn sections(session: &dyn Session, theme: Theme) -> String {
     picture_of_sections(session).svg(theme)
 }
 
+/// An earlier name of [`sections()`], which draws the replicated logs with the other sections.
+#[deprecated(note = "use `sections`")]
+pub fn logs(session: &dyn Session, theme: Theme) -> String {
+    sections(session, theme)
+}
+
 /// The same as a [`Picture`].
 pub fn picture_of_sections(session: &dyn Session) -> Picture {
     let view = session.view(Window::plain(session.now(), session.now()));

@@ -17,6 +17,10 @@ use crate::file::{PHI_MAX, SERVICES_MAX};
 
 pub use chain::Master;
 
+/// An earlier name of [`seedbed_protocols::replication::chain::Reads`].
+#[deprecated(note = "use `seedbed_protocols::replication::chain::Reads`")]
+pub type ChainReads = seedbed_protocols::replication::chain::Reads;
+
 /// What a service does.
 #[derive(Clone, Debug, PartialEq)]
 pub enum ServiceKind {

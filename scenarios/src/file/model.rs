@@ -20,6 +20,8 @@ pub use super::change::{ChangeAction, FaultSelector, MessageSelector, TimedChang
 pub use super::placement::Partition;
 use crate::bounds::Bound;
 use crate::checkers::Terms;
+#[allow(deprecated)]
+pub use crate::families::services::ChainReads;
 pub use crate::families::{
     Acknowledgement, Apply, Arbitration, Chain, Choice, Choose, CommitPoint, Guard, Guarded, Keep,
     Leaderless, Level, LogKind, LongReads, Master, Order, Protocol, Reads, Retention, Rewound,
@@ -508,3 +510,28 @@ pub enum ExpectedVerdict {
     /// `violated`.
     Violated,
 }
+
+/// An earlier name of [`Function`].
+#[deprecated(note = "use `history::Function`, in which `Get` is `Read` and `Put` is `Write`")]
+pub type Action = Function;
+/// An earlier name of [`Order`].
+#[deprecated(note = "use `Order`")]
+pub type ApplyOrder = Order;
+/// An earlier name of [`Arbitration`].
+#[deprecated(note = "use `Arbitration`")]
+pub type Arbiter = Arbitration;
+/// An earlier name of [`Level`].
+#[deprecated(note = "use `Level`")]
+pub type ConfirmedLevel = Level;
+/// An earlier name of [`Choice`].
+#[deprecated(note = "use `Choice`")]
+pub type Followers = Choice;
+/// An earlier name of [`Popularity`].
+#[deprecated(note = "use `workload::Popularity`")]
+pub type KeyDistribution = Popularity;
+/// An earlier name of [`LogKind`].
+#[deprecated(note = "use `LogKind`")]
+pub type Log = LogKind;
+/// An earlier name of [`seedbed_sim::Power`].
+#[deprecated(note = "use `seedbed_sim::Power`")]
+pub type Stonith = seedbed_sim::Power;

@@ -241,6 +241,14 @@ pub struct ExpectationReport {
     pub measured: Option<String>,
 }
 
+/// An earlier name of [`LagReport`].
+#[deprecated(note = "use `LagReport`, in which `follower` is `node` and `time_max` is `ms_max`")]
+pub type LagFact = LagReport;
+
+/// An earlier name of [`NemesisReport`].
+#[deprecated(note = "use `NemesisReport`")]
+pub type NemesisFact = NemesisReport;
+
 /// How far a follower fell behind.
 #[derive(Clone, Debug, PartialEq, Serialize)]
 pub struct LagReport {

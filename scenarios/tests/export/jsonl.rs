@@ -136,3 +136,44 @@ fn events_are_in_order_after_their_causes_and_name_nodes_of_the_header() {
         "a cause is the event of that number"
     );
 }
+
+#[test]
+#[allow(deprecated)]
+fn a_trace_that_is_read_back_is_written_unchanged() {
+    let text = written(eventful().as_ref());
+    let file = jsonl::read("run.jsonl", &text).unwrap_or_else(|error| panic!("{error}"));
+    let mut again = serde_json::to_string(&file.header).expect("JSON") + "\n";
+    for line in &file.events {
+        again += &(serde_json::to_string(line).expect("JSON") + "\n");
+    }
+    assert_eq!(again, text);
+}
+
+#[test]
+#[allow(deprecated)]
+fn the_reader_reports_each_mistake_with_its_position() {
+    let text = [
+        r#"{"format":"seedbed-trace","schema":2,"scenario":"s","title":"t","seed":1,"digest":"0","events":2,"ended_at_ns":9,"nodes":[{"name":"a","role":"client","site":""}]}"#,
+        r#"{"event":1,"at_ns":5,"cause":0,"node":"a","kind":"note","about":"x","text":""}"#,
+        r#"{"event":2,"at_ns":7,"cause":1,"node":"a","kind":"hold","about":"x","peer":"a","text":""}"#,
+    ]
+    .join("\n");
+    assert!(jsonl::read("f", &text).is_ok());
+    for (from, to, expected) in [
+        (text.as_str(), "", "f:1:1: EOF"),
+        ("seedbed-trace", "other", "f:1:2: expected a header"),
+        (r#"ma":2"#, r#"ma":7"#, "f:1:27: expected version 2"),
+        (r#"nts":2"#, r#"nts":3"#, "f:3:1: the file ends after 2"),
+        (r#"nt":2"#, r#"nt":4"#, "f:3:2: expected event 2"),
+        (":7", ":4", "f:3:12: expected a time of at least 5"),
+        (r#"se":1"#, r#"se":2"#, "f:3:22: expected a cause before"),
+        ("hold", "held", "f:3:55: unknown variant `held`"),
+        ("hold", "drop", "f:3:43: a line of kind \"drop\" needs"),
+        ("hold", "note", "f:3:69: a line of kind \"note\" has no"),
+        (r#"de":"a""#, r#"de":null"#, "f:2:32: expected null"),
+        (r#"er":"a""#, r#"er":"b""#, "f:3:69: expected a node"),
+    ] {
+        let error = jsonl::read("f", &text.replacen(from, to, 1)).expect_err(expected);
+        assert!(error.to_string().starts_with(expected), "{error}");
+    }
+}

@@ -128,3 +128,10 @@ use node::{Cx, Handled};
 pub use note::Note;
 pub use replica::{Replica, UNACKNOWLEDGED_MAX};
 pub use settings::SETTINGS;
+
+/// An earlier name of [`Role`].
+#[deprecated(note = "use `Role`")]
+pub type Place = Role;
+/// The master's part of the [`Settings`].
+#[deprecated(note = "use `Settings`, and `Settings::master` to configure the node")]
+pub type MasterConfig = Settings;
