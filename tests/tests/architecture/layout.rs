@@ -84,6 +84,17 @@ fn the_root_holds_what_the_page_lists_and_nothing_else() {
 }
 
 #[test]
+fn the_architecture_page_is_short_and_names_only_paths_that_exist() {
+    let page = read("book/src/contributing/architecture.md");
+    let word_count = page.split_whitespace().count();
+    assert!(word_count <= 1_200, "the page has {word_count} words");
+    let is_path = |text: &&str| text.contains('/') && TOP_FOLDERS.contains(&top_folder(text));
+    for path in page.split('`').skip(1).step_by(2).filter(is_path) {
+        assert!(root().join(path).exists(), "{path} does not exist");
+    }
+}
+
+#[test]
 fn every_crate_keeps_the_workspaces_lints_and_no_code_is_unsafe() {
     for crate_name in crates() {
         let lints = table(crate_name, "[lints]");

@@ -61,13 +61,14 @@ fn sources_under(folder: &str) -> Vec<Source> {
     nested.flat_map(sources).collect()
 }
 
-/// Demands that the page still says what a test is about; whoever rewrites the sentence looks at the test too.
+/// Checks that the architecture or design page states the rule that a test enforces, so that a
+/// change to the rule leads to the test.
 fn page_says(sentence: &str) {
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let page = words(&read("book/src/contributing/architecture.md"));
+    let pages = ["architecture", "design"].map(|it| read(&format!("book/src/contributing/{it}.md")));
     assert!(
-        page.contains(&words(sentence)),
-        "the architecture page does not say: {sentence}"
+        words(&pages.concat()).contains(&words(sentence)),
+        "neither the architecture page nor the design page says: {sentence}"
     );
 }
 

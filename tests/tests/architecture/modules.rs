@@ -153,12 +153,53 @@ fn bounds_are_held_against_facts_and_not_against_runs() {
 }
 
 #[test]
-fn only_sessions_know_the_world() {
-    page_says("In `scenarios`, only sessions know the world.");
+fn only_the_cluster_knows_the_world() {
+    page_says("In `scenarios`, only `cluster` knows the world.");
     for source in sources_under("scenarios") {
-        let is_session = source.path.contains("/session/");
-        assert!(is_session || !source.has_word("World"), "{}", source.path);
+        let is_cluster = source.path.starts_with("scenarios/src/cluster/");
+        assert!(is_cluster || !source.has_word("World"), "{}", source.path);
     }
+}
+
+#[test]
+fn the_layers_below_a_session_do_not_import_it() {
+    page_says("`file`, `families` and `cluster` do not import `session`.");
+    for layer in ["file", "families", "cluster"] {
+        for source in production(&format!("scenarios/src/{layer}")) {
+            let imports = source.names_of("crate");
+            assert!(!imports.contains("session"), "{}", source.path);
+        }
+    }
+    page_says("`cluster` imports no family, and from `file` only the model.");
+    let cluster = production("scenarios/src/cluster");
+    name_only(&cluster, "crate", &["file", "history", "view"]);
+    name_only(&cluster, "crate::file", &["model"]);
+}
+
+#[test]
+fn sessions_are_compiled_once_for_all_protocols() {
+    page_says("Sessions are not generic over a protocol.");
+    let is_generic = |source: &Source| source.has_word("Hosted") || source.has_word("Process");
+    let generic: Vec<String> = production("scenarios/src/session")
+        .into_iter()
+        .filter(is_generic)
+        .map(|source| source.path)
+        .collect();
+    assert_eq!(generic, ["scenarios/src/session/host.rs"]);
+}
+
+#[test]
+fn one_folder_of_the_session_tracks_leaders() {
+    page_says("A session tracks leadership terms only in `session/leadership/`.");
+    let (leadership, others): (Vec<Source>, Vec<Source>) = ["session", "cluster"]
+        .into_iter()
+        .flat_map(|it| production(&format!("scenarios/src/{it}")))
+        .partition(|source| source.path.contains("/leadership/"));
+    let types = ["Reign", "Reigns", "Failover", "Vacancy", "Parked"];
+    for name in types {
+        assert!(leadership.iter().any(|it| it.has_word(name)), "{name}");
+    }
+    have_no_word(&others, &types);
 }
 
 #[test]
