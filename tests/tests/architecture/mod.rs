@@ -65,7 +65,8 @@ fn sources_under(folder: &str) -> Vec<Source> {
 /// change to the rule leads to the test.
 fn page_says(sentence: &str) {
     let words = |text: &str| text.split_whitespace().collect::<Vec<_>>().join(" ");
-    let pages = ["architecture", "design"].map(|it| read(&format!("book/src/contributing/{it}.md")));
+    let pages =
+        ["architecture", "design"].map(|it| read(&format!("book/src/contributing/{it}.md")));
     assert!(
         words(&pages.concat()).contains(&words(sentence)),
         "neither the architecture page nor the design page says: {sentence}"

@@ -269,6 +269,8 @@ fn only_sessions_make_views() {
         .iter()
         // What an engine has inside is made ready in one place, for replicas and for stores by themselves.
         .filter(|path| !path.starts_with("scenarios/src/session/"))
+        // A family's recorder builds that family's sections for a session.
+        .filter(|path| !path.starts_with("scenarios/src/families/recorders/"))
         .filter(|path| !path.starts_with("scenarios/store/src/store/view/"))
         .collect();
     assert!(!makers.is_empty(), "sessions make views");

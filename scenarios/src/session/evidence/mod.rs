@@ -22,9 +22,10 @@ pub(crate) use key_history::{KeyHistory, ValueChange};
 pub(crate) use updates::{includes, missed_update, shows};
 
 use super::core::Core;
+pub(crate) use super::leadership::Succession;
+use super::leadership::Terms;
 use super::{Session, contents, events};
 use crate::cluster::RepairNote;
-use crate::failovers::{self, Reign};
 use crate::file::model::Scenario;
 use crate::history::{History, Operation};
 use crate::measures::Divergence;
@@ -53,8 +54,8 @@ pub trait Evidence {
     fn replicas_of(&self, key: &str, at: Span) -> Option<Vec<NodeId>>;
     /// The meaning of an event that is a note about a hint or a tombstone.
     fn repair_note(&self, event: EventId) -> Option<&RepairNote>;
-    /// Who led when, by partition.
-    fn reigns(&self) -> Vec<&[Reign]>;
+    /// Returns the leadership terms so far.
+    fn terms(&self) -> Terms<'_>;
     /// Where the replicas differ at the end.
     fn divergence(&self) -> Option<&Divergence>;
     /// A warning for each timed change so far that found nothing to act on.
@@ -106,8 +107,8 @@ impl Evidence for Core {
         (*noted == event).then_some(note)
     }
 
-    fn reigns(&self) -> Vec<&[Reign]> {
-        self.leadership.reigns().collect()
+    fn terms(&self) -> Terms<'_> {
+        Terms::new(&self.leadership)
     }
 
     fn divergence(&self) -> Option<&Divergence> {
@@ -128,16 +129,9 @@ pub(crate) struct Recording<'a> {
     /// The faults that began.
     pub(crate) faults: Vec<FaultView>,
     pub(crate) last: TraceEvent,
-    reigns: Vec<Vec<&'a Reign>>,
+    pub(super) terms: Terms<'a>,
     /// The work that all replays together may still do, in rows read; `None` once they have exceeded it.
     rows_left: Cell<Option<usize>>,
-}
-
-/// A leader and a later one.
-#[derive(Clone, Copy)]
-pub(crate) struct Succession<'a> {
-    pub(crate) old: &'a Reign,
-    pub(crate) new: &'a Reign,
 }
 
 impl<'a> Recording<'a> {
@@ -147,11 +141,6 @@ impl<'a> Recording<'a> {
         let last = evidence.event(EventId(evidence.event_count()))?;
         let mut faults = session.view(Window::plain(last.at, last.at)).faults;
         faults.retain(|fault| fault.id.is_some());
-        let reigns = evidence
-            .reigns()
-            .into_iter()
-            .map(failovers::by_epoch)
-            .collect();
         Some(Self {
             scenario,
             session,
@@ -159,7 +148,7 @@ impl<'a> Recording<'a> {
             history: session.history(),
             faults,
             last,
-            reigns,
+            terms: evidence.terms(),
             rows_left: Cell::new(Some(usize::MAX)),
         })
     }
@@ -379,55 +368,5 @@ impl<'a> Recording<'a> {
             responses.push(answer);
         }
         responses
-    }
-
-    /// The event at which a replica began to lead.
-    pub(crate) fn promotion(&self, reign: &Reign) -> TraceEvent {
-        self.leader_event(reign, reign.from)
-    }
-
-    /// The event at which it stopped.
-    pub(crate) fn demotion(&self, reign: &Reign) -> Option<TraceEvent> {
-        Some(self.leader_event(reign, reign.to?))
-    }
-
-    fn leader_event(&self, reign: &Reign, at: Instant) -> TraceEvent {
-        let node = self.node(&reign.leader);
-        let Some(handler) = self.events_at(at).find(|it| Some(it.node) == node) else {
-            return self.event_at(at);
-        };
-        self.outputs(handler)
-            .find(|it| it.what == What::Note)
-            .unwrap_or(handler)
-    }
-
-    /// The failover that lost an acknowledged update.
-    pub(crate) fn losing_failover(&self, update: &Operation) -> Option<Succession<'a>> {
-        let (old, new) = self
-            .reigns
-            .iter()
-            .find_map(|reigns| failovers::lost_between(reigns, update))?;
-        Some(Succession { old, new })
-    }
-
-    /// The reign in which a replica handled an event, and the next reign that could acknowledge writes.
-    pub(crate) fn succession(&self, event: TraceEvent) -> Option<Succession<'a>> {
-        let name = self.scenario.name(event.node);
-        self.reigns.iter().find_map(|reigns| {
-            let index = reigns.iter().position(|it| {
-                &*it.leader == name && it.from <= event.at && it.to.is_none_or(|to| event.at < to)
-            })?;
-            let new = reigns[index + 1..].iter().find(|it| it.able_at.is_some())?;
-            Some(Succession {
-                old: reigns[index],
-                new,
-            })
-        })
-    }
-
-    /// The two leaders, if an operation was answered by one that had already been replaced.
-    pub(crate) fn answered_by_deposed(&self, operation: &Operation) -> Option<Succession<'a>> {
-        let answer = self.answer(operation)?;
-        self.succession(answer).filter(|it| it.new.from < answer.at)
     }
 }

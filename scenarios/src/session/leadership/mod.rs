@@ -18,6 +18,7 @@ mod lag_points;
 mod lags;
 mod logs;
 mod reigns;
+mod successions;
 mod vacancies;
 
 use std::sync::Arc;
@@ -29,6 +30,7 @@ use self::commit_waits::CommitWaits;
 pub(super) use self::lags::Lags;
 pub(super) use self::logs::section as log_section;
 use self::reigns::{Reigns, Seen};
+pub(crate) use self::successions::{Succession, Terms};
 use self::vacancies::Vacancies;
 use super::core::Core;
 use super::plan::Plan;

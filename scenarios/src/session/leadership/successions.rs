@@ -1,0 +1,78 @@
+//! Queries about the changes of leader in a finished run, for incidents and their explanations.
+
+use seedbed_sim::Instant;
+
+use super::Leadership;
+use crate::failovers::{self, Reign};
+use crate::history::Operation;
+use crate::session::evidence::Recording;
+use crate::trace::{TraceEvent, What};
+
+/// The leadership terms of each partition, sorted by epoch.
+pub struct Terms<'a>(Vec<Vec<&'a Reign>>);
+
+impl<'a> Terms<'a> {
+    pub(in crate::session) fn new(leadership: &'a Leadership) -> Self {
+        Self(leadership.reigns().map(failovers::by_epoch).collect())
+    }
+}
+
+/// A leader and a later one.
+#[derive(Clone, Copy)]
+pub(crate) struct Succession<'a> {
+    pub(crate) old: &'a Reign,
+    pub(crate) new: &'a Reign,
+}
+
+impl<'a> Recording<'a> {
+    /// The event at which a replica began to lead.
+    pub(crate) fn promotion(&self, reign: &Reign) -> TraceEvent {
+        self.leader_event(reign, reign.from)
+    }
+
+    /// The event at which it stopped.
+    pub(crate) fn demotion(&self, reign: &Reign) -> Option<TraceEvent> {
+        Some(self.leader_event(reign, reign.to?))
+    }
+
+    fn leader_event(&self, reign: &Reign, at: Instant) -> TraceEvent {
+        let node = self.node(&reign.leader);
+        let Some(handler) = self.events_at(at).find(|it| Some(it.node) == node) else {
+            return self.event_at(at);
+        };
+        self.outputs(handler)
+            .find(|it| it.what == What::Note)
+            .unwrap_or(handler)
+    }
+
+    /// The failover that lost an acknowledged update.
+    pub(crate) fn losing_failover(&self, update: &Operation) -> Option<Succession<'a>> {
+        let (old, new) = self
+            .terms
+            .0
+            .iter()
+            .find_map(|reigns| failovers::lost_between(reigns, update))?;
+        Some(Succession { old, new })
+    }
+
+    /// The reign in which a replica handled an event, and the next reign that could acknowledge writes.
+    pub(crate) fn succession(&self, event: TraceEvent) -> Option<Succession<'a>> {
+        let name = self.scenario.name(event.node);
+        self.terms.0.iter().find_map(|reigns| {
+            let index = reigns.iter().position(|it| {
+                &*it.leader == name && it.from <= event.at && it.to.is_none_or(|to| event.at < to)
+            })?;
+            let new = reigns[index + 1..].iter().find(|it| it.able_at.is_some())?;
+            Some(Succession {
+                old: reigns[index],
+                new,
+            })
+        })
+    }
+
+    /// The two leaders, if an operation was answered by one that had already been replaced.
+    pub(crate) fn answered_by_deposed(&self, operation: &Operation) -> Option<Succession<'a>> {
+        let answer = self.answer(operation)?;
+        self.succession(answer).filter(|it| it.new.from < answer.at)
+    }
+}
