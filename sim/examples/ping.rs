@@ -1,4 +1,5 @@
-//! The shortest complete program: two nodes bounce a message for one simulated second.
+//! A minimal complete program, in which two nodes bounce a message back and forth for one simulated
+//! second.
 
 use seedbed_sim::*;
 

@@ -1,16 +1,16 @@
-//! A list that only grows at its end, and that forks share.
+//! An append-only list that is shared between forks.
 
 use std::sync::Arc;
 
 const CHUNK: usize = 1024;
 
-/// A list that only grows at its end. Full chunks are frozen and shared, so that a clone costs a pointer for every
-/// 1,024 items and a copy of less than one chunk.
+/// An append-only list. Full chunks are frozen and shared, so a clone copies one pointer per 1,024
+/// items, plus less than one chunk of items.
 #[derive(Clone, Debug)]
 pub struct ChunkedVec<T> {
     frozen: Vec<Arc<Vec<T>>>,
     tail: Vec<T>,
-    /// Items forgotten at the front.
+    /// The number of items that have been discarded from the front.
     skipped: usize,
 }
 
@@ -25,7 +25,7 @@ impl<T> Default for ChunkedVec<T> {
 }
 
 impl<T: Clone> ChunkedVec<T> {
-    /// Adds an item at the end.
+    /// Appends an item.
     #[inline]
     pub fn push(&mut self, item: T) {
         self.tail.push(item);
@@ -34,29 +34,30 @@ impl<T: Clone> ChunkedVec<T> {
         }
     }
 
-    /// Freezes the tail where it stands: nothing is copied.
+    /// Freezes the tail in place, without copying it.
     #[cold]
     fn freeze(&mut self) {
         let full = std::mem::replace(&mut self.tail, Vec::with_capacity(CHUNK));
         self.frozen.push(Arc::new(full));
     }
 
-    /// How many items were ever added.
+    /// Returns the number of items ever added, including discarded ones.
     pub fn len(&self) -> usize {
         self.skipped + self.frozen.len() * CHUNK + self.tail.len()
     }
 
-    /// Whether none was ever added.
+    /// Returns whether no item has ever been added.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The index of the first item that was not forgotten.
+    /// Returns the index of the first item that has not been discarded.
     pub fn first_kept(&self) -> usize {
         self.skipped
     }
 
-    /// The item at `index` (from 0, forgotten ones counted), unless it was forgotten or is yet to come.
+    /// Returns the item at `index`, or `None` if it has been discarded or not yet added. Indexes
+    /// start at 0 and count discarded items.
     #[inline]
     pub fn get(&self, index: usize) -> Option<&T> {
         let index = index.checked_sub(self.skipped)?;
@@ -66,23 +67,24 @@ impl<T: Clone> ChunkedVec<T> {
         }
     }
 
-    /// The latest item.
+    /// Returns the most recently added item.
     pub fn last(&self) -> Option<&T> {
         self.tail.last().or_else(|| self.frozen.last()?.last())
     }
 
-    /// The items from `index` on, forgotten ones left out.
+    /// Iterates over the items from `index` onwards, skipping discarded ones.
     pub fn iter_from(&self, index: usize) -> impl DoubleEndedIterator<Item = &T> {
         let first = index.max(self.skipped).min(self.len());
         (first..self.len()).map(|index| self.get(index).expect("between first and last"))
     }
 
-    /// The items, forgotten ones left out.
+    /// Iterates over the items that have not been discarded.
     pub fn iter(&self) -> impl DoubleEndedIterator<Item = &T> {
         self.iter_from(0)
     }
 
-    /// The index of the first item for which `is_before` is false; the items must be ordered by it.
+    /// Returns the index of the first item for which `is_before` is false. The items must be
+    /// partitioned by this predicate.
     pub fn partition_point(&self, is_before: impl Fn(&T) -> bool) -> usize {
         let chunk = self
             .frozen
@@ -94,7 +96,7 @@ impl<T: Clone> ChunkedVec<T> {
         self.skipped + chunk * CHUNK + within
     }
 
-    /// Forgets items at the front, in whole chunks, as long as at least `keep` remain.
+    /// Discards whole chunks from the front, while keeping at least `keep` items.
     pub fn forget_all_but(&mut self, keep: usize) {
         let kept = self.len() - self.skipped;
         let chunks = (kept.saturating_sub(keep) / CHUNK).min(self.frozen.len());

@@ -1,8 +1,8 @@
-//! A node's clocks, which are wrong in the ways that clocks are.
+//! A node's clocks, which have the same kinds of error as real clocks.
 //!
-//! A node reads two. Its *monotonic* clock starts at zero with the world and never goes back; timers run on it. Its
-//! *wall* clock shows the calendar, and may be off and jump. Both run on one oscillator: when that is fast or slow,
-//! both drift.
+//! A node has two clocks. The *monotonic* clock starts at zero when the simulation begins, never
+//! goes backwards, and drives timers. The *wall* clock shows calendar time. It can have an offset
+//! and can jump. Both use the same oscillator, so they drift together.
 //!
 //! ```text
 //!  local ▲                    ╱      world time → local time is a line between two
@@ -13,49 +13,53 @@
 //!        └──────────────────────► world
 //! ```
 //!
-//! Everything is integer arithmetic, so a reading is the same on every platform: local time is the anchor's plus the
-//! world time since, plus that times the drift, rounded down. (Rounding down on every leg keeps readings monotone when
-//! a host adds the time of a handler to the reading at its start.)
+//! All arithmetic uses integers, so readings are the same on every platform. Local time is the
+//! anchor's local time plus `elapsed + floor(elapsed × drift)`, where `elapsed` is the world time
+//! since the anchor. Always rounding down keeps readings monotonic when a host adds a handler's
+//! elapsed time to the reading taken at the start of that handler.
 //!
-//! A wall clock may besides jump to and fro, or stand still; both are seen at the begin of a handler, and hold for its
-//! length. Timers don't notice: they run on the monotonic clock.
+//! A wall clock can also jump back and forth, or freeze. Both effects are evaluated at the start of
+//! a handler and last for its duration. Timers are unaffected, because they use the monotonic
+//! clock.
 //!
-//! Real oscillators wander with temperature, and time daemons steer them all the time; here the drift is constant
-//! until a fault changes it, and nothing disciplines the clock.
+//! Real oscillators vary with temperature, and time daemons adjust them continuously. Here the
+//! drift is constant until a fault changes it, and nothing disciplines the clock.
 
 use crate::fault::Strobe;
 use crate::{Clocks, Instant, LocalInstant, WallTime};
 
 const MILLION: u64 = 1_000_000;
 
-/// How wrong a node's clocks are from the start.
+/// The initial errors of a node's clocks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ClockConfig {
-    /// How far the wall clock is ahead, in nanoseconds (negative: behind).
+    /// The wall clock's offset in nanoseconds. A positive value means that the clock is ahead.
     pub offset_nanos: i64,
-    /// How much faster both clocks run, in parts per million (negative: slower). Quartz is within 100; below
-    /// [`NodeClock::DRIFT_PPM_MIN`] counts as that.
+    /// The drift of both clocks in parts per million. A positive value means that they run fast.
+    /// Quartz oscillators are within 100 ppm. Values below [`NodeClock::DRIFT_PPM_MIN`] are clamped
+    /// to that limit.
     pub drift_ppm: i32,
 }
 
-/// One node's monotonic and wall clock, as functions of the world's time.
+/// One node's monotonic and wall clocks, as functions of world time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct NodeClock {
     anchor_world: Instant,
     anchor_local: LocalInstant,
     drift_ppm: i32,
     offset_nanos: i64,
-    /// How the wall clock misbehaves besides, if it does.
+    /// The pattern in which the wall clock jumps back and forth, if any.
     strobe: Option<Strobe>,
     frozen: Option<WallTime>,
 }
 
 impl NodeClock {
-    /// The slowest that a clock goes, since one that stands still would never reach a timer: a millionth of its speed.
+    /// The lowest allowed drift, at which a clock runs at one millionth of its normal speed. The
+    /// clock must not stop completely, or its timers would never fire.
     pub const DRIFT_PPM_MIN: i32 = -999_999;
 
-    /// The clocks of a node when the world begins: the monotonic one at zero, the wall clock at
-    /// [`WallTime::AT_WORLD_START`] and its offset.
+    /// Creates a node's clocks at the start of the world. The monotonic clock reads zero, and the
+    /// wall clock reads [`WallTime::AT_WORLD_START`] plus its offset.
     pub fn new(config: ClockConfig) -> Self {
         Self {
             anchor_world: Instant::ZERO,
@@ -67,7 +71,8 @@ impl NodeClock {
         }
     }
 
-    /// Both readings at world time `now`, which must not be before the last [`set_drift`](Self::set_drift).
+    /// Returns both readings at the world time `now`, which must not be earlier than the last
+    /// [`set_drift`](Self::set_drift).
     #[inline]
     pub fn at(&self, now: Instant) -> Clocks {
         let local = self.local_at(now);
@@ -87,7 +92,7 @@ impl NodeClock {
         self.misread(now, clocks)
     }
 
-    /// What a wall clock shows that jumps to and fro or stands still.
+    /// Adjusts the readings for a wall clock that is jumping back and forth or is frozen.
     #[cold]
     fn misread(&self, now: Instant, clocks: Clocks) -> Clocks {
         let jumped = self.strobe.map_or(0, |strobe| strobe.offset_at(now));
@@ -99,12 +104,13 @@ impl NodeClock {
         }
     }
 
-    /// From now on the wall clock jumps to and fro, or does so no more.
+    /// Makes the wall clock jump back and forth, or stops it from doing so if `strobe` is `None`.
     pub fn set_strobe(&mut self, strobe: Option<Strobe>) {
         self.strobe = strobe;
     }
 
-    /// From `now` on the wall clock stands still, or shows the time again. One that stands already goes on standing.
+    /// Freezes or unfreezes the wall clock at `now`. A clock that is already frozen keeps its
+    /// reading.
     pub fn set_frozen(&mut self, now: Instant, stands: bool) {
         self.frozen = match (self.frozen, stands) {
             (_, false) => None,
@@ -113,9 +119,10 @@ impl NodeClock {
         };
     }
 
-    /// The earliest world instant at which the monotonic clock reads at least `due`, but no earlier than the last
-    /// change of drift; [`Instant::NEVER`] where the world's time ends first. It is exact: a nanosecond earlier the
-    /// clock reads less.
+    /// Returns the earliest world instant, no earlier than the last change of drift, at which the
+    /// monotonic clock reads at least `due`. Returns [`Instant::NEVER`] if that instant is beyond
+    /// the range of world time. The result is exact: one nanosecond earlier, the clock reads less
+    /// than `due`.
     #[inline]
     pub fn world_time_of(&self, due: LocalInstant) -> Instant {
         let ahead = due.since(self.anchor_local).as_nanos();
@@ -123,7 +130,8 @@ impl NodeClock {
             return Instant::from_nanos(self.anchor_world.as_nanos().saturating_add(ahead));
         }
         let rate = MILLION.saturating_add_signed(i64::from(self.drift_ppm));
-        // Rounded up. Where the product fits into 64 bits (five hours ahead), so does the division.
+        // Round up. Use 64-bit division if the product fits in 64 bits, which is the case for times
+        // up to five hours ahead.
         let world = match ahead.checked_mul(MILLION) {
             Some(product) => product.div_ceil(rate),
             None => (u128::from(ahead) * u128::from(MILLION))
@@ -134,15 +142,16 @@ impl NodeClock {
         Instant::from_nanos(self.anchor_world.as_nanos().saturating_add(world))
     }
 
-    /// From `now` on both clocks run by `ppm` faster (negative: slower) than the world. Readings at `now` stay.
+    /// Sets the drift of both clocks to `ppm` from `now` onwards, without changing their readings
+    /// at `now`. A positive value makes them run fast.
     pub fn set_drift(&mut self, now: Instant, ppm: i32) {
         self.anchor_local = self.local_at(now);
         self.anchor_world = now;
         self.drift_ppm = ppm.max(Self::DRIFT_PPM_MIN);
     }
 
-    /// The wall clock jumps to be `nanos` ahead (negative: behind) of what it would show without an offset. The
-    /// monotonic clock does not notice.
+    /// Sets the wall clock's offset to `nanos`, which makes the clock jump. A positive value puts
+    /// it ahead. The monotonic clock is unaffected.
     pub fn set_offset(&mut self, nanos: i64) {
         self.offset_nanos = nanos;
     }
@@ -154,7 +163,8 @@ impl NodeClock {
         if self.drift_ppm == 0 {
             return self.anchor_local + passed;
         }
-        // floor(passed × drift / 10⁶), in two parts so that neither needs more than a cheap division.
+        // Compute floor(passed × drift / 10⁶) in two parts, so that each needs only a cheap
+        // division.
         let drift = i64::from(self.drift_ppm);
         let passed = passed.as_nanos();
         let whole = i128::from(passed / MILLION) * i128::from(drift);
@@ -180,7 +190,8 @@ mod tests {
         })
     }
 
-    /// Drifts of quartz, of strobing faults, and the ends.
+    /// Generates drifts typical of quartz, drifts caused by strobing faults, and the extreme
+    /// values.
     fn any_drift() -> impl Strategy<Value = i32> {
         prop_oneof![
             -200..=200,
@@ -191,7 +202,7 @@ mod tests {
         ]
     }
 
-    /// Instants within a day, and a few near the end of time.
+    /// Generates instants within the first day, and some near the end of the time range.
     fn any_nanos() -> impl Strategy<Value = u64> {
         prop_oneof![
             0..1_000_u64,
@@ -211,7 +222,7 @@ mod tests {
     #[test]
     fn a_fast_clock_gains_and_a_slow_one_loses() {
         let hour = Instant::from_millis(3_600_000);
-        // 100 ppm are 360 ms an hour.
+        // A drift of 100 ppm is 360 ms per hour.
         assert_eq!(
             clock(0, 100).at(hour).local,
             LocalInstant::from_millis(3_600_360)
@@ -299,7 +310,7 @@ mod tests {
                 clock.set_drift(now, drift);
                 let after = clock.at(now);
                 prop_assert_eq!((before.local, before.wall), (after.local, after.wall));
-                // The inverse holds on every piece of the line.
+                // The inverse is exact on every piece of the piecewise linear function.
                 let due = after.local + Span::from_nanos(1 + probe);
                 let world = clock.world_time_of(due);
                 prop_assert!(clock.at(world).local >= due);
@@ -307,7 +318,8 @@ mod tests {
             }
         }
 
-        /// A process that reads its clock late in a handler must not see the next handler's reading below that.
+        /// Checks that a clock reading taken late in a handler is never greater than the next
+        /// handler's reading.
         #[test]
         fn a_reading_within_a_handler_is_never_ahead_of_the_clock(
             drift in any_drift(), begin in any_nanos(), took in 0..10_000_000_000_u64,

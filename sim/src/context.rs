@@ -1,10 +1,12 @@
-//! What a host lends to a process for the length of one handler, and the orders that come back.
+//! The resources that a host lends to a process for one handler call, and the `Order`s that the
+//! handler issues.
 //!
-//! A handler runs at one point of the host's program but covers a stretch of virtual time: its service time, what
-//! it [spends](Context::spend), and what the disk took. **Each order is stamped with where in that stretch it stood**
-//! ([`Stamp`]): it leaves at that instant, and when the k-th disk operation kills the node, exactly the orders given
-//! before it have left. Without the stamps (all orders leaving at the end) a simulator hides every
-//! acknowledge-before-sync bug.
+//! A handler is a single call in the host's program, but it spans a period of virtual time. That
+//! period consists of the handler's service time, the time that it [spends](Context::spend), and
+//! the time taken by the disk. **Each `Order` is stamped with its position in that period**
+//! ([`Stamp`]), and takes effect at that instant. If the node is killed in its k-th disk operation,
+//! only the orders issued before that operation take effect, and all of them do. A simulator that
+//! released all orders at the end of the handler would hide every acknowledge-before-sync bug.
 
 use crate::disk::{Disk, DiskError};
 use crate::fault::nodes::Trap;
@@ -14,97 +16,100 @@ use crate::{
     WallTime,
 };
 
-/// Where in its handler an order stood.
+/// The point during a handler call at which an `Order` was issued.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Stamp {
-    /// Virtual time since the handler began.
+    /// The virtual time since the handler began.
     pub elapsed: Span,
-    /// Disk operations begun since the handler began.
+    /// The number of disk operations started since the handler began.
     pub disk_operations: u32,
 }
 
-/// What a process asked its host to do.
+/// A request from a process to its host.
 #[derive(Clone, Debug)]
 pub struct Order<P: Process> {
-    /// Where in the handler it was given.
+    /// The point during the handler call at which this `Order` was issued.
     pub stamp: Stamp,
-    /// What it asks.
+    /// The requested action.
     pub action: Action<P>,
 }
 
-/// The kinds of order.
+/// An action that a process can request from its host.
 #[derive(Clone, Debug)]
 pub enum Action<P: Process> {
-    /// Send a message to a node (which may be the sender itself).
+    /// Sends a message to a node, which may be the sender itself.
     Send(NodeId, P::Message),
-    /// Call back at a reading of the node's own monotonic clock.
+    /// Sets a timer for a given reading of the node's monotonic clock.
     SetTimer(TimerHandle, P::Timer),
-    /// Forget a timer; from here on it can't fire.
+    /// Cancels a timer, so that it can no longer fire.
     CancelTimer(TimerHandle),
-    /// Answer a request.
+    /// Replies to a request.
     Reply(RequestId, Outcome<P::Reply>),
-    /// Tell the audience.
+    /// Records a note for observers.
     Note(P::Note),
-    /// Switch the power of a node (which may be the one that orders it).
+    /// Operates the power switch of a node. A node can also target itself.
     Power(NodeId, Power),
 }
 
-/// A timer that was set, for cancelling it.
+/// A handle for cancelling a timer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TimerHandle {
-    /// When it is due, on the node's monotonic clock.
+    /// The time at which the timer is due, on the node's monotonic clock.
     pub due: LocalInstant,
-    /// Which one it is among the node's timers; equal due times fire in this order.
+    /// The timer's sequence number on its node. Timers with the same due time fire in order of
+    /// sequence number.
     pub number: u64,
 }
 
-/// A node's two clocks as they stand when a handler begins.
+/// The readings of a node's two clocks at the start of a handler.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Clocks {
-    /// The monotonic clock: drifts, never jumps.
+    /// The monotonic clock, which drifts but never jumps.
     pub local: LocalInstant,
-    /// The wall clock: drifts, has an offset, may jump.
+    /// The wall clock, which drifts, has an offset, and may jump.
     pub wall: WallTime,
-    /// How much faster the node's clocks run than the world, in parts per billion (negative: slower).
+    /// The drift of the node's clocks relative to world time, in parts per billion. A positive
+    /// value means that they run fast.
     pub drift_ppb: i64,
-    /// Whether the wall clock stands still.
+    /// Whether the wall clock is frozen.
     pub wall_stands: bool,
 }
 
 impl Clocks {
-    /// How far the node's clocks move while the world moves by `span`.
+    /// Returns how far the node's clocks advance during `span` of world time.
     #[inline]
     pub fn local_span(&self, span: Span) -> Span {
         let nanos = span.as_nanos();
         if self.drift_ppb == 0 {
             return span;
         }
-        // Rounded down, for slow clocks too: a reading within a handler must not be ahead of the next handler's.
+        // Round down even for slow clocks, because a reading within a handler must not exceed the
+        // next handler's reading.
         let gained = (i128::from(nanos) * i128::from(self.drift_ppb)).div_euclid(1_000_000_000);
         let moved = (i128::from(nanos) + gained).max(0);
         Span::from_nanos(u64::try_from(moved).unwrap_or(u64::MAX))
     }
 }
 
-/// What a host must supply to run one handler; see [`Context::new`].
+/// The resources that a host must supply to run one handler. See [`Context::new`].
 pub struct Loan<'a, P: Process> {
-    /// The node.
+    /// The node that runs the handler.
     pub node: NodeId,
-    /// Its clocks at the handler's begin.
+    /// The node's clock readings at the start of the handler.
     pub clocks: Clocks,
-    /// Its random stream.
+    /// The node's random stream.
     pub random: &'a mut Stream,
-    /// Its disk; [`Disk::spent`] must count from the handler's begin.
+    /// The node's disk. [`Disk::spent`] must count from the start of the handler.
     pub disk: &'a mut dyn Disk,
-    /// How many timers the node has set so far in this life.
+    /// The number of timers that the node has set in this incarnation.
     pub timer_count: &'a mut u64,
-    /// Where orders go, in the order they are given.
+    /// The buffer that collects the handler's `Order`s as they are issued.
     pub orders: &'a mut Vec<Order<P>>,
-    /// What the handler costs before it does anything.
+    /// The fixed time that the handler takes before it does any work.
     pub service_time: Span,
 }
 
-/// A process's window on its host, for the length of one handler.
+/// A process's interface to its host for the duration of one handler.
 pub struct Context<'a, P: Process> {
     loan: Loan<'a, P>,
     spent: Span,
@@ -112,28 +117,28 @@ pub struct Context<'a, P: Process> {
 }
 
 impl<'a, P: Process> Context<'a, P> {
-    /// A context for one handler, on what `loan` lends. For hosts.
+    /// Creates a context for one handler from the resources in `loan`. This is intended for hosts.
     pub fn new(loan: Loan<'a, P>) -> Self {
         Self::with_trap(loan, None)
     }
 
-    /// The same, on a node whose own orders may set off a crash.
+    /// Creates a context for a node that may be made to crash when it issues an `Order`.
     pub(crate) fn with_trap(loan: Loan<'a, P>, trap: Option<&'a mut Trap>) -> Self {
         let spent = loan.service_time;
         Self { loan, spent, trap }
     }
 
-    /// The node this process runs on.
+    /// Returns the node that this process runs on.
     pub fn node(&self) -> NodeId {
         self.loan.node
     }
 
-    /// The node's monotonic clock, now.
+    /// Returns the current reading of the node's monotonic clock.
     pub fn clock(&self) -> LocalInstant {
         self.loan.clocks.local + self.loan.clocks.local_span(self.elapsed())
     }
 
-    /// The node's wall clock, now. It may be wrong, and it may jump.
+    /// Returns the current reading of the node's wall clock, which may be wrong and may jump.
     pub fn wall_clock(&self) -> WallTime {
         if self.loan.clocks.wall_stands {
             return self.loan.clocks.wall;
@@ -141,32 +146,33 @@ impl<'a, P: Process> Context<'a, P> {
         self.loan.clocks.wall + self.loan.clocks.local_span(self.elapsed())
     }
 
-    /// The node's random stream.
+    /// Returns the node's random stream.
     pub fn random(&mut self) -> &mut Stream {
         self.loan.random
     }
 
-    /// The node's disk. What it takes is added to the handler's time.
+    /// Returns the node's disk. The time taken by disk operations is added to the handler's time.
     pub fn disk(&mut self) -> &mut dyn Disk {
         self.loan.disk
     }
 
-    /// Uses `span` of the node's time, for work that the service time does not cover.
+    /// Consumes `span` of the node's time, for work that the service time does not cover.
     pub fn spend(&mut self, span: Span) {
         self.spent += span;
     }
 
-    /// How long this handler has taken so far.
+    /// Returns the time that this handler has taken so far.
     pub fn elapsed(&self) -> Span {
         self.spent + self.loan.disk.spent().time
     }
 
-    /// Sends `message` to `to`. Whether and when it arrives is the network's business.
+    /// Sends `message` to `to`. The network determines whether and when it arrives.
     pub fn send(&mut self, to: NodeId, message: P::Message) {
         self.order(Action::Send(to, message));
     }
 
-    /// Calls [`Process::on_timer`] after `after` has passed on the node's monotonic clock.
+    /// Sets a timer that calls [`Process::on_timer`] once `after` has elapsed on the node's
+    /// monotonic clock.
     pub fn set_timer(&mut self, after: Span, timer: P::Timer) -> TimerHandle {
         *self.loan.timer_count += 1;
         let handle = TimerHandle {
@@ -177,28 +183,31 @@ impl<'a, P: Process> Context<'a, P> {
         handle
     }
 
-    /// Forgets a timer. One that has fired already is no error.
+    /// Cancels a timer. Cancelling a timer that has already fired has no effect.
     pub fn cancel_timer(&mut self, handle: TimerHandle) {
         self.order(Action::CancelTimer(handle));
     }
 
-    /// Answers the request `id`. A second answer to one request is a bug, and the host panics.
+    /// Replies to the request `id`. Replying twice to the same request is a bug and makes the host
+    /// panic.
     pub fn reply(&mut self, id: RequestId, outcome: Outcome<P::Reply>) {
         self.order(Action::Reply(id, outcome));
     }
 
-    /// Begins a sync of `file` and goes on; [`Process::on_synced`] brings the ticket back when it is durable.
+    /// Starts a sync of `file` without waiting for it. [`Process::on_synced`] receives the ticket
+    /// once the data is durable.
     pub fn sync_later(&mut self, file: FileHandle) -> Result<SyncTicket, DiskError> {
         self.loan.disk.sync_later(file)
     }
 
-    /// Tells the audience something that traces, views and explanations are built on.
+    /// Records a note for observers. Traces, views and explanations are built on notes.
     pub fn note(&mut self, note: P::Note) {
         self.order(Action::Note(note));
     }
 
-    /// Has the power of a node switched, whatever its program does, and waits until that is done: what is ordered after it leaves when
-    /// the node is off. See [`power`](crate::power).
+    /// Operates a node's power switch, regardless of what that node's program is doing, and waits
+    /// for the operation to complete. Any later `Order`s take effect only once the node is off. See
+    /// [`power`](crate::power).
     pub fn switch_power(&mut self, node: NodeId, power: Power) {
         self.spend(SWITCHING);
         self.order(Action::Power(node, power));

@@ -1,4 +1,4 @@
-//! Identifiers. Each is a newtype, so that a node can't be taken for a request.
+//! Identifiers. Each is a newtype, so that a node's identifier cannot be confused with a request's.
 
 use std::fmt;
 
@@ -17,42 +17,44 @@ macro_rules! identifier {
 }
 
 identifier! {
-    /// A node of the world, by its index (from 0) in the order nodes were described.
+    /// The identifier of a node, which is its zero-based index in the order in which the nodes were
+    /// defined.
     NodeId(u32), "n"
 }
 identifier! {
-    /// One invocation by a client; a retry by the client's process keeps the same one.
+    /// The identifier of one invocation by a client. Retries by the client's process keep the same
+    /// identifier.
     RequestId(u64), "r"
 }
 identifier! {
-    /// An event of the trace, by its number from 1; 0 ([`EventId::OUTSIDE`]) is the world outside the run:
-    /// the person, the schedule or the workload.
+    /// The number of an event in the trace, starting at 1. The value 0 ([`EventId::OUTSIDE`])
+    /// stands for a cause outside the run, such as the user, the schedule or the workload.
     EventId(u64), "#"
 }
 identifier! {
-    /// How many-th life of a node this is, from 0; every restart adds one.
+    /// A node's incarnation number, which starts at 0 and increases with every restart.
     Incarnation(u32), "life "
 }
 identifier! {
-    /// A fault that was injected, for lifting it again.
+    /// The identifier of an injected fault, used to remove the fault later.
     FaultId(u32), "fault "
 }
 identifier! {
-    /// An open file of one disk. It dies with the node's incarnation.
+    /// A handle to an open file on one disk. It becomes invalid when the node's incarnation ends.
     FileHandle(u32), "file "
 }
 identifier! {
-    /// A sync that was ordered and not waited for; its completion comes back with the same ticket.
+    /// The identifier of an asynchronous sync. The same ticket is returned when the sync completes.
     SyncTicket(u64), "sync "
 }
 
 impl EventId {
-    /// The cause of what comes from outside the run.
+    /// The cause of events that originate outside the run.
     pub const OUTSIDE: Self = Self(0);
 }
 
 impl NodeId {
-    /// The node's index, for slices.
+    /// Returns the node's index, for use with slices.
     #[inline]
     pub const fn index(self) -> usize {
         self.0 as usize

@@ -1,8 +1,10 @@
-//! Lockstep: two runs that should be one, compared event by event while they happen.
+//! Lockstep comparison, which takes two runs that should be identical and compares them event by
+//! event as they execute.
 //!
-//! The same seed must give the same run. If it does not, something outside the seed has come in: the order of a hash
-//! table, an address, a clock. Digests at the end tell *that* two runs differ; the first event that differs tells
-//! *where* it came in, and the chain of its causes leads from there to the culprit.
+//! The same seed must produce the same run. If it does not, the run depends on something other than
+//! the seed, such as a hash table's order, an address or a clock. Final digests show *that* two
+//! runs differ. The first differing event shows *where* they diverge, and its chain of causes leads
+//! to the source.
 //!
 //! ```text
 //!   one    ──► #1 ─ #2 ─ #3 ─ #4 ─ …      each event: its record, the kind of its datum, the datum's hash
@@ -10,41 +12,42 @@
 //!   other  ──► #1 ─ #2 ─ #3 ─ #4 ─ …
 //! ```
 //!
-//! Nothing is kept but the latest [`REMEMBERED`] events, for telling causes, so that runs of any length can be compared.
-//! Since both runs go on at once in one program, what differs from *one process to another* (an address, the time of
-//! day) is found only where it differs within one too. A randomly keyed hash table is keyed anew for each table, and so
-//! is found.
+//! Only the latest [`REMEMBERED`] events are kept for reporting causes, so runs of any length can
+//! be compared. Both runs execute in the same program. A value that varies *between processes*,
+//! such as an address or the time of day, is therefore detected only if it also varies within one
+//! process. Randomly keyed hash tables are detected, because each table has its own key.
 //!
-//! [`compare`] knows runs as functions that take a step and say what they heard. Anything that drives a world can be
-//! compared, and [`compare_worlds`] does it for worlds that run by themselves.
+//! [`compare`] treats a run as a function that takes one step and reports the events that it
+//! observed. It works with anything that drives a world, and [`compare_worlds`] applies it to
+//! worlds that run without outside input.
 
 use std::collections::VecDeque;
 
 use crate::{ChunkedVec, EventId, Instant, Kind, Observer, Process, Record, World};
 
-/// How many of the latest events are kept for telling what led to a difference, at least.
+/// The minimum number of recent events that are kept for explaining a difference.
 pub const REMEMBERED: usize = 65_536;
 
-/// How many causes of an event are told.
+/// The maximum number of causes reported for an event.
 const CAUSES_MAX: usize = 64;
 
-/// An event, as an observer hears it.
+/// An event as seen by an observer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Heard {
-    /// Its number.
+    /// The event's number.
     pub event: EventId,
-    /// What it was.
+    /// The event's trace record.
     pub record: Record,
-    /// The kind of the datum that it is about.
+    /// The kind of the `Datum` associated with the event.
     pub kind: Kind,
-    /// The datum, by its [`stable_hash`](crate::stable_hash).
+    /// The [`stable_hash`](crate::stable_hash) of the datum.
     pub hash: u64,
 }
 
-/// An observer that writes down what it hears.
+/// An observer that records the events that it receives.
 #[derive(Clone, Debug, Default)]
 pub struct Listener {
-    /// The events, in their order; whoever listens takes them out.
+    /// The recorded events, in order. The listener's owner drains this list.
     pub heard: Vec<Heard>,
 }
 
@@ -65,33 +68,35 @@ impl<P: Process> Observer<P> for Listener {
     }
 }
 
-/// Where two runs part.
+/// The point at which two runs diverge.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Divergence {
-    /// How many events were the same.
+    /// The number of events that were identical.
     pub same: u64,
-    /// The first event that differs, in the one run.
+    /// The first differing event in the first run.
     pub one: Branch,
-    /// And in the other.
+    /// The first differing event in the second run.
     pub other: Branch,
 }
 
-/// The first event that differs, in one of the runs, and what led to it.
+/// The first differing event in one of the runs, with its causes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Branch {
-    /// The event; `None` when this run was over.
+    /// The event, or `None` if this run had already ended.
     pub event: Option<Heard>,
-    /// Its cause, the cause of that, and so on. All of them are the same in both runs.
+    /// The event's chain of causes, most recent first. They are identical in both runs.
     pub causes: Vec<Heard>,
-    /// Where the chain breaks off because it is long or old: the next cause, by its number alone.
+    /// The ID of the first omitted cause, if the chain was truncated because it was too long or the
+    /// earlier events had been discarded.
     pub older: Option<EventId>,
 }
 
-/// Takes both runs on until they differ or both are over. A run is a function that takes one step, adds what it heard to
-/// the list, and says `false` when there was no step to take. Returns how many events there were.
+/// Advances both runs until they differ or both have ended, and returns the number of events. Each
+/// run is a function that takes one step and appends the observed events to a list. It returns
+/// `false` if there was no step to take.
 ///
 /// # Errors
-/// Where the runs part.
+/// Returns the point of divergence if the runs differ.
 pub fn compare(
     one: impl FnMut(&mut Vec<Heard>) -> bool,
     other: impl FnMut(&mut Vec<Heard>) -> bool,
@@ -114,13 +119,13 @@ pub fn compare(
     }
 }
 
-/// Compares two worlds up to `until`, without anything from outside. Returns how many events there were.
+/// Compares two worlds up to `until` without any outside input, and returns the number of events.
 ///
 /// # Errors
-/// Where they part.
+/// Returns the point of divergence if the worlds differ.
 ///
 /// # Panics
-/// When a world makes no digest, since it does not tell its events then.
+/// Panics if a world computes no digest, because it then reports no events.
 pub fn compare_worlds<P: Process>(
     one: &mut World<P>,
     other: &mut World<P>,
@@ -129,7 +134,7 @@ pub fn compare_worlds<P: Process>(
     compare(world_steps(one, until), world_steps(other, until))
 }
 
-/// The steps of a world up to `until`.
+/// Returns a function that steps a world up to `until`.
 fn world_steps<P: Process>(
     world: &mut World<P>,
     until: Instant,
@@ -146,7 +151,7 @@ fn world_steps<P: Process>(
     }
 }
 
-/// One run: its steps, and what it has said that was not yet compared.
+/// One of the compared runs, with its step function and the events that have not been compared yet.
 struct Side<F> {
     step: F,
     heard: Vec<Heard>,
@@ -173,7 +178,7 @@ impl<F: FnMut(&mut Vec<Heard>) -> bool> Side<F> {
     }
 }
 
-/// The events that were the same.
+/// The events that were identical in both runs.
 #[derive(Default)]
 struct Past {
     count: u64,
@@ -195,7 +200,7 @@ impl Past {
         };
         let mut next = event.map_or(EventId::OUTSIDE, |heard| heard.record.cause);
         while next != EventId::OUTSIDE {
-            // Events are numbered from 1, in the order in which they are heard.
+            // Events are numbered from 1 in the order in which they are observed.
             let index = usize::try_from(next.0 - 1).ok();
             let known = index.and_then(|index| self.events.get(index));
             match known.filter(|_| branch.causes.len() < CAUSES_MAX) {
@@ -218,7 +223,7 @@ mod tests {
     use super::*;
     use crate::{NodeId, RecordKind};
 
-    /// Event `number`, caused by the one before it unless it is the first.
+    /// Creates the event `number`, which is caused by the previous event unless it is the first.
     fn event(number: u64, hash: u64) -> Heard {
         let at = Instant::from_nanos(number);
         let record = Record::new(RecordKind::Note, at, NodeId(0), EventId(number - 1));
@@ -230,7 +235,8 @@ mod tests {
         }
     }
 
-    /// A run of `count` events, `at_once` a step; the data of event `odd` differ.
+    /// Creates a run of `count` events with `at_once` events per step. The event numbered `odd` is
+    /// given different data.
     fn run(count: u64, at_once: u64, odd: u64) -> impl FnMut(&mut Vec<Heard>) -> bool {
         let mut next = 1;
         move |heard| {

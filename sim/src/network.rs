@@ -1,96 +1,104 @@
-//! The network: what lies between two nodes, each direction by itself.
+//! The simulated network, which models each direction between two nodes as a separate link.
 //!
-//! A link is a **FIFO connection** (the default, and what replication logs assume) or carries **datagrams**:
+//! A link is either a **FIFO connection**, which is the default and what replication logs assume,
+//! or a **datagram** link:
 //!
-//! - On a connection messages arrive in the order in which they were sent. A transmission that is lost is sent again
-//!   after [`LinkSpec::retransmit_after`], doubled at every further loss, and what follows waits behind it, as in TCP:
-//!   loss shows as delay. Each transmission meets the link as it is at its own time. After [`TRANSMISSIONS_MAX`] losses the
-//!   connection gives the message up, and what waited for it goes on. When the receiver
-//!   crashes, the connection is gone and so is everything on its way; when the sender does, what had left still
-//!   arrives, and the sender's next life begins a new connection.
-//! - A datagram is lost for good when it is lost, may overtake others, and finds a restarted receiver just as well.
+//! - A connection delivers messages in the order in which they were sent. A lost transmission is
+//!   repeated after [`LinkSpec::retransmit_after`], which doubles with each further loss. Later
+//!   messages wait behind it, so loss appears as delay, as in TCP. Each transmission is subject to
+//!   the link's state at the time it is made. After [`TRANSMISSIONS_MAX`] losses, the connection
+//!   abandons the message and the waiting messages proceed. If the receiver crashes, the connection
+//!   and all messages in flight are lost. If the sender crashes, messages that have already left
+//!   still arrive, and its next incarnation opens a new connection.
+//! - A lost datagram is never retransmitted. Datagrams can overtake each other, and can be
+//!   delivered to a receiver that has restarted.
 //!
-//! Which link joins two nodes is said by rules over sets of nodes, the last that fits; states are kept for pairs that
-//! have talked, so that a thousand nodes do not cost a million links.
+//! Rules over sets of nodes determine which link joins two nodes, and the last matching rule
+//! applies. State is kept only for pairs that have communicated, so a thousand nodes do not need a
+//! million links.
 
 use crate::passage::Lines;
 use crate::{Distribution, Incarnation, Instant, NodeId, Span};
 
-/// How often a connection transmits one message before it gives up.
+/// The maximum number of times that a connection transmits a message before abandoning it.
 pub const TRANSMISSIONS_MAX: u32 = 8;
 
-/// How a link treats order and loss.
+/// The way in which a link handles ordering and loss.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LinkKind {
-    /// A connection: in order, lost transmissions are repeated.
+    /// A connection, which delivers messages in order and repeats lost transmissions.
     #[default]
     Fifo,
-    /// Each message for itself.
+    /// A link that handles each message independently.
     Datagram,
 }
 
-/// One direction between two nodes.
+/// The properties of the link in one direction between two nodes.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LinkSpec {
-    /// How long a message travels.
+    /// The distribution of a message's travel time.
     pub delay: Distribution,
-    /// The chance that a transmission is lost, per million.
+    /// The probability that a transmission is lost, in parts per million.
     pub loss_per_million: u32,
-    /// Order and loss.
+    /// The way in which the link handles ordering and loss.
     pub kind: LinkKind,
-    /// How long a connection waits before it transmits again, the first time.
+    /// The time that a connection waits before its first retransmission.
     pub retransmit_after: Span,
-    /// What else is wrong with it, all the time.
+    /// The link's other permanent impairments.
     pub impairments: Impairments,
 }
 
-/// What is wrong with a link besides its delay and its losses. The default is nothing.
+/// The impairments of a link other than delay and loss. The default is none.
 ///
-/// Chances are for each message. On a **connection** the transport hides most of it: copies are dropped by their sequence
-/// number, a message that is held back holds back what follows it, and a transmission that fails its checksum is sent
-/// again; only time is lost.
+/// Probabilities apply to each message. On a **connection**, the transport hides most impairments
+/// at the cost of extra delay. Duplicates are discarded by sequence number, a delayed message holds
+/// back those after it, and a transmission that fails its checksum is repeated.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Impairments {
-    /// The chance that a datagram arrives twice, the second time after a delay of its own.
+    /// The probability that a datagram arrives twice. The duplicate has its own delay.
     pub duplicate_per_million: u32,
-    /// The chance that a transmission is damaged ([`Payload::corrupt`](crate::Payload::corrupt)).
+    /// The probability that a transmission is corrupted
+    /// ([`Payload::corrupt`](crate::Payload::corrupt)).
     pub corrupt_per_million: u32,
-    /// The chance that a message is held back for [`reorder_by`](Self::reorder_by), so that later datagrams overtake it.
+    /// The probability that a message is held back for [`reorder_by`](Self::reorder_by), so that
+    /// later datagrams overtake it.
     pub reorder_per_million: u32,
-    /// How much longer a message travels that is held back.
+    /// The extra delay of a message that is held back.
     pub reorder_by: Span,
-    /// The chance that a message meets exactly the line that the one before it met: its delay, its loss and the rest are
-    /// drawn as that one's were. So what happens comes in bursts, and as often as without.
+    /// The probability that a message reuses the previous message's random samples for delay, loss
+    /// and all other effects. This makes the effects occur in bursts without changing their overall
+    /// frequency.
     pub correlation_per_million: u32,
-    /// How many bytes pass in a second; `None`: any number.
+    /// The link's bandwidth limit, or `None` if it is unlimited.
     pub rate: Option<Rate>,
 }
 
-/// One direction between two nodes at one moment, including the faults that are active.
+/// The state of the link in one direction between two nodes at one moment, including active faults.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LinkState {
-    /// The mean time that a transmission travels.
+    /// The mean travel time of a transmission.
     pub mean_delay: Span,
-    /// The chance that a transmission is lost.
+    /// The probability that a transmission is lost.
     pub loss_per_million: u32,
-    /// Whether a cut or a partition blocks it.
+    /// Whether a cut or a partition blocks the link.
     pub is_cut: bool,
-    /// Whether any fault affects it.
+    /// Whether any fault affects the link.
     pub is_faulty: bool,
 }
 
-/// How much a link can carry.
+/// The bandwidth and queue size of a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Rate {
-    /// Bytes a second, at least 1.
+    /// The bandwidth in bytes per second, which must be at least 1.
     pub bytes_per_second: u64,
-    /// How many bytes may wait for their turn. A transmission that finds no room is lost; an idle link takes one of any
-    /// size.
+    /// The maximum number of bytes that can be queued. A transmission that does not fit is lost,
+    /// but an idle link accepts a transmission of any size.
     pub queue_bytes: u64,
 }
 
 impl LinkSpec {
-    /// A connection without loss; Linux waits at least 200 ms before it transmits again, and so does this.
+    /// Returns a lossless connection. Its retransmission timeout is 200 ms, which is the minimum on
+    /// Linux.
     pub fn fifo(delay: Distribution) -> Self {
         Self {
             delay,
@@ -101,7 +109,7 @@ impl LinkSpec {
         }
     }
 
-    /// Datagrams without loss.
+    /// Returns a lossless datagram link.
     pub fn datagram(delay: Distribution) -> Self {
         Self {
             kind: LinkKind::Datagram,
@@ -110,28 +118,28 @@ impl LinkSpec {
     }
 }
 
-/// The link from each node of one set to each of another.
+/// A rule that specifies the link from every node in one set to every node in another.
 #[derive(Clone, Debug, PartialEq)]
 pub struct LinkRule {
-    /// Senders.
+    /// The sending nodes.
     pub from: Vec<NodeId>,
-    /// Receivers.
+    /// The receiving nodes.
     pub to: Vec<NodeId>,
-    /// What lies between.
+    /// The properties of the links.
     pub spec: LinkSpec,
 }
 
-/// All links of a world. A node reaches itself at once.
+/// The specification of all links in a world. A node's messages to itself arrive immediately.
 #[derive(Clone, Debug, PartialEq)]
 pub struct NetworkSpec {
-    /// Where no rule fits.
+    /// The link that is used if no rule matches.
     pub default: LinkSpec,
-    /// The last one that fits holds.
+    /// The link rules. If several rules match, the last one applies.
     pub rules: Vec<LinkRule>,
 }
 
 impl NetworkSpec {
-    /// The same link between all nodes.
+    /// Returns a network with the same link between all nodes.
     pub fn uniform(default: LinkSpec) -> Self {
         Self {
             default,
@@ -139,7 +147,7 @@ impl NetworkSpec {
         }
     }
 
-    /// What lies from one node to another, which is not itself.
+    /// Returns the link from one node to a different node.
     pub fn between(&self, from: NodeId, to: NodeId) -> &LinkSpec {
         match self.class_of(from, to) {
             0 | 1 => &self.default,
@@ -147,7 +155,8 @@ impl NetworkSpec {
         }
     }
 
-    /// The link from one node to another: 0 is the node itself, 1 the default, then the rules.
+    /// Returns the class of the link from one node to another. Class 0 is a node's link to itself,
+    /// 1 is the default, and higher classes are the rules.
     fn class_of(&self, from: NodeId, to: NodeId) -> u16 {
         if from == to {
             return 0;
@@ -158,29 +167,32 @@ impl NetworkSpec {
     }
 }
 
-/// What the world remembers of the connection from one node to another.
+/// The state of the connection from one node to another.
 #[derive(Clone, Copy, Debug, Default)]
 struct Connection {
-    /// Nothing on it arrives before this.
+    /// The earliest time at which the next message on the connection can arrive.
     not_before: Instant,
-    /// The lives of sender and receiver that it joins.
+    /// The incarnations of the sender and the receiver to which this connection belongs.
     joins: (Incarnation, Incarnation),
 }
 
-/// The links of a world, with their states.
+/// The links of a world, with their state.
 #[derive(Clone, Debug)]
 pub(crate) struct Network {
     spec: NetworkSpec,
     itself: LinkSpec,
     node_count: usize,
-    /// Which rule holds, by sender and then by receiver. A row is empty until its sender first sends, and all are where
-    /// there are no rules: a thousand nodes that talk to each other at random find none of a million entries in a cache.
+    /// The cached class of each link, indexed by sender and then by receiver. A row is empty until
+    /// its sender first sends a message. If there are no rules, the cache is not used. With a
+    /// thousand nodes communicating at random, lookups in a million-entry table would constantly
+    /// miss the processor's cache.
     classes: Vec<Vec<u16>>,
-    /// By sender, then by receiver; a row is empty until its sender first uses a connection.
+    /// The connections, indexed by sender and then by receiver. A row is empty until its sender
+    /// first uses a connection.
     connections: Vec<Vec<Connection>>,
-    /// Whether there is nothing to any link but delay and loss.
+    /// Whether delay and loss are the only impairments on any link.
     is_plain: bool,
-    /// The lines of links that remember something.
+    /// The state of each stateful link.
     lines: Lines,
 }
 
@@ -202,7 +214,7 @@ impl Network {
         }
     }
 
-    /// Replaces the links, and keeps the state of connections and queues.
+    /// Replaces the links, but keeps the state of connections and queues.
     pub(crate) fn replace_spec(&mut self, spec: NetworkSpec) {
         *self = Self {
             connections: std::mem::take(&mut self.connections),
@@ -211,24 +223,24 @@ impl Network {
         };
     }
 
-    /// Whether there is nothing to any link but delay and loss.
+    /// Returns whether delay and loss are the only impairments on any link.
     #[inline]
     pub(crate) fn is_plain(&self) -> bool {
         self.is_plain
     }
 
-    /// What lies from one node to another.
+    /// Returns the link from one node to another.
     #[inline]
     pub(crate) fn link(&mut self, from: NodeId, to: NodeId) -> &LinkSpec {
         self.link_and_lines(from, to).0
     }
 
-    /// The link from one node to another, without filling the cache.
+    /// Returns the link from one node to another, without filling the cache.
     pub(crate) fn between(&self, from: NodeId, to: NodeId) -> &LinkSpec {
         self.spec.between(from, to)
     }
 
-    /// What lies from one node to another, and what links remember.
+    /// Returns the link from one node to another, together with the state of all links.
     #[inline]
     pub(crate) fn link_and_lines(&mut self, from: NodeId, to: NodeId) -> (&LinkSpec, &mut Lines) {
         let spec = match self.class(from, to) {
@@ -239,7 +251,7 @@ impl Network {
         (spec, &mut self.lines)
     }
 
-    /// As [`NetworkSpec::class_of`], looked up.
+    /// Returns the same class as [`NetworkSpec::class_of`], using the cache.
     #[inline]
     fn class(&mut self, from: NodeId, to: NodeId) -> u16 {
         if from == to {
@@ -254,8 +266,10 @@ impl Network {
         self.classes[from.index()][to.index()]
     }
 
-    /// When a message that could arrive at `arrives_at` does arrive on the connection between two lives: not before
-    /// what was sent earlier on it. A connection ends with either life, and a new one owes nothing to it.
+    /// Returns the actual arrival time of a message whose earliest arrival time is `arrives_at`. A
+    /// message never arrives before earlier messages on the same connection. A connection ends when
+    /// either node restarts, and messages on the new connection do not wait for those on the old
+    /// one.
     #[inline]
     pub(crate) fn in_order(
         &mut self,
@@ -276,7 +290,8 @@ impl Network {
         connection.not_before
     }
 
-    /// What is on the connection between two nodes is put in order anew.
+    /// Resets the ordering constraint on the connection between two nodes, so that the order of its
+    /// messages can be recomputed.
     pub(crate) fn forget_order(&mut self, (from, to): (NodeId, NodeId)) {
         if let Some(connection) = self.connections[from.index()].get_mut(to.index()) {
             connection.not_before = Instant::ZERO;

@@ -1,29 +1,35 @@
-//! Who watches a world. Observers see everything and change nothing.
+//! Observers of a world, which see everything that happens but cannot change it.
 
 use crate::{EventId, Instant, Kind, NodeId, Outcome, Process, Record, RequestId};
 
-/// Hears what happens, as it happens. Every method does nothing unless it is overridden; `()` hears nothing.
+/// A receiver of events as they happen in a world. Every method does nothing by default, and `()`
+/// ignores all events.
 pub trait Observer<P: Process> {
-    /// An event was recorded (at any trace level but off). `kind` is that of the datum it is about.
+    /// Called when an event is recorded, unless tracing is off. `kind` is the kind of the `Datum`
+    /// associated with the event.
     fn on_record(&mut self, _event: EventId, _record: &Record, _kind: Kind) {}
 
-    /// The datum of the event that was just recorded, by its [`stable_hash`](crate::stable_hash).
+    /// Called with the [`stable_hash`](crate::stable_hash) of the most recently recorded event's
+    /// `Datum`.
     fn on_hash(&mut self, _event: EventId, _hash: u64) {}
 
-    /// A message was handed to the network. Its delivery or loss has `event` as its cause.
+    /// Called when a message is handed to the network. Its delivery or loss will have `event` as
+    /// its cause.
     fn on_send(&mut self, _event: EventId, _from: NodeId, _to: NodeId, _message: &P::Message) {}
 
-    /// A message is about to be handled.
+    /// Called just before a message is handled.
     fn on_message(&mut self, _event: EventId, _from: NodeId, _to: NodeId, _message: &P::Message) {}
 
-    /// A message has come to its receiver, which is busy or paused: it waits in the inbox. `sent` is the event of its
-    /// sending.
+    /// Called when a message is queued in the inbox of a busy or paused receiver. `sent` is the
+    /// event in which it was sent.
     fn on_wait(&mut self, _receiver: NodeId, _sent: EventId, _at: Instant) {}
 
-    /// A handler has run: it was called for `event`, and keeps its node busy from `at` to `ends_at`.
+    /// Called after the handler for `event` has run. The handler keeps its node busy from `at` to
+    /// `ends_at`.
     fn on_handled(&mut self, _event: EventId, _node: NodeId, _at: Instant, _ends_at: Instant) {}
 
-    /// A request was answered, by the node or (where the node could not) by the world.
+    /// Called when a request is answered, either by the node or, if the node could not answer, by
+    /// the simulator.
     fn on_reply(
         &mut self,
         _event: EventId,
@@ -33,7 +39,7 @@ pub trait Observer<P: Process> {
     ) {
     }
 
-    /// A node marked a meaning.
+    /// Called when a node records a note.
     fn on_note(&mut self, _event: EventId, _at: Instant, _node: NodeId, _note: &P::Note) {}
 }
 

@@ -1,4 +1,5 @@
-//! How a message passes a link that is more than delay and loss, or that faults strike.
+//! The passage of a message over a link that has active faults or impairments beyond delay and
+//! loss.
 //!
 //! ```text
 //!            queue of the rate        the line: one set of draws for each message
@@ -7,23 +8,28 @@
 //!                                       └─ a connection transmits again, and again through the queue
 //! ```
 //!
-//! **Repeated transmissions.** How often a connection must transmit a message is worked out when it leaves, as if the link
-//! stayed as it is. The world goes back to it when a fault of links begins or ends, so that each transmission meets the link
-//! as it is by then. Other hosts can't go back ([`LinkModel`]), and take it that what strikes a link is over by the second.
+//! **Retransmissions.** The number of transmissions that a message needs on a connection is
+//! computed when the message leaves, assuming that the link does not change. The world recomputes
+//! it whenever a link fault begins or ends, so that each transmission is subject to the link's
+//! state at that time. Other hosts cannot recompute it ([`LinkModel`]), and assume that a fault has
+//! ended by the second transmission.
 //!
-//! **Draws.** What happens to a message is drawn by its path, as everywhere ([`fate`]), so that no other
-//! message's draws shift. Only where a link has a *correlation* does it remember something: the draws of the last message,
-//! which the next one meets again with that chance. The share of messages that are lost stays what it was and they come in
-//! bursts, whose mean length is 1 / ((1 - correlation) · (1 - chance)): it is the two-state model of Gilbert (*Capacity of a
-//! burst-noise channel*, 1960). Linux's netem, from which the idea is, mixes the last random number with the next instead,
-//! and so changes how much is lost.
+//! **Random samples.** As elsewhere, a message's [`fate`] is sampled from its path, so that it does
+//! not affect the samples of other messages. Only a link with a *correlation* remembers the
+//! previous message's samples. The correlation is the probability that the next message reuses
+//! them. The fraction of lost messages is unchanged, but losses occur in bursts with a mean length
+//! of 1 / ((1 - correlation) · (1 - chance)). This is Gilbert's two-state model (*Capacity of a
+//! burst-noise channel*, 1960). Linux's netem, which inspired the feature, instead blends the
+//! previous random number with the next, and so changes the loss rate.
 //!
-//! **Rate.** A message occupies the link for its size over the rate, and what comes meanwhile waits: bufferbloat where
-//! the queue is long, loss where it is short. A lost transmission has used the link; a copy is made behind it.
+//! **Rate.** A message occupies the link for its size divided by the rate, and later messages queue
+//! behind it. A long queue causes bufferbloat, and a short queue causes loss. A lost transmission
+//! still uses the link's capacity, but a duplicate is created after the queue and does not.
 //!
-//! Simplifications: a connection does not slow down when it loses something (TCP halves its window); the rate of a link
-//! does not tell requests from bulk; a fault that limits the rate leaves alone what left before it began; a message that is
-//! transmitted again finds the queue as it is known when that is worked out, and takes no place in it.
+//! The model has several simplifications. A connection does not slow down after a loss, whereas TCP
+//! halves its window. A link's rate limit does not distinguish requests from bulk traffic. A fault
+//! that limits the rate does not affect messages that left before it began. A retransmission sees
+//! the queue as it is when the retransmission is computed, and takes up no space in it.
 
 use std::collections::BTreeMap;
 
@@ -32,7 +38,7 @@ use crate::random::{Fate, PathKey, Purpose, fate, happens};
 use crate::trace::DropReason;
 use crate::{Distribution, Fault, InFlight, Instant, NodeId, Payload, Seed, Span};
 
-/// What faults do to one direction between two nodes.
+/// The combined effect of faults on the link in one direction between two nodes.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct LinkEffect {
     pub(crate) cut: Option<InFlight>,
@@ -42,7 +48,8 @@ pub(crate) struct LinkEffect {
 }
 
 impl Impairments {
-    /// Both together: chances add up, of two rates the lower holds, and so does the stronger correlation.
+    /// Combines two sets of impairments by adding their probabilities and taking the lower rate and
+    /// the stronger correlation.
     pub(crate) fn and(self, other: Self) -> Self {
         let lower = |a: Rate, b: Rate| {
             if b.bytes_per_second < a.bytes_per_second {
@@ -74,8 +81,8 @@ impl Impairments {
     }
 }
 
-/// The links between nodes, for hosts other than the world: what a network and its faults do to messages, and nothing of
-/// how a host gets them there.
+/// A model of the links between nodes, for hosts other than `World`. It computes how the network
+/// and its faults affect each message, and leaves delivery to the host.
 #[derive(Clone, Debug)]
 pub struct LinkModel {
     seed: Seed,
@@ -84,21 +91,21 @@ pub struct LinkModel {
     sent: BTreeMap<(NodeId, NodeId), u64>,
 }
 
-/// What a link does to one message.
+/// The effect of a link on one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Journey {
-    /// Whether it keeps its place behind what was sent before it.
+    /// The kind of link, which determines whether the message must wait for earlier messages.
     pub kind: LinkKind,
-    /// How long it travels; `None`: it is lost.
+    /// The message's travel time, or `None` if it is lost.
     pub travels: Option<Span>,
-    /// How long a copy of it travels, where there is one.
+    /// The travel time of the message's duplicate, if there is one.
     pub copy_travels: Option<Span>,
-    /// What becomes of it where the link is cut.
+    /// Whether the message is lost or held if the link is cut.
     pub cut: Option<InFlight>,
 }
 
 impl LinkModel {
-    /// The links of `network`, which draw from `seed`.
+    /// Creates a model of the links in `network`, with random samples derived from `seed`.
     pub fn new(seed: Seed, network: NetworkSpec) -> Self {
         Self {
             seed,
@@ -108,8 +115,9 @@ impl LinkModel {
         }
     }
 
-    /// What becomes of the next message from one node to another, which leaves at `left_at` while `faults` hold. It may be
-    /// damaged. Draws are made by how many-th message on its link it is.
+    /// Determines what happens to the next message from one node to another. The message leaves at
+    /// `left_at` while `faults` are active, and may be corrupted in place. Random samples are keyed
+    /// by the message's sequence number on its link.
     pub fn send<M: Payload>(
         &mut self,
         (from, to): (NodeId, NodeId),
@@ -143,7 +151,8 @@ impl LinkModel {
         if passage.repeats.is_none() {
             *message = sent;
         } else {
-            // A loss that lasts a second must not hold a link for half a minute, and nobody comes back to this message.
+            // The message's delivery is never recomputed, so assume that the faults have ended.
+            // Otherwise, one second of packet loss could block the link for half a minute.
             let calm = Crossing {
                 effect: LinkEffect::default(),
                 jitters: Vec::new(),
@@ -159,7 +168,8 @@ impl LinkModel {
         }
     }
 
-    /// What becomes of messages on a link that some of `faults` cut.
+    /// Returns whether messages are lost or held on a link that is cut by any of `faults`, or
+    /// `None` if the link is not cut.
     pub fn cut(from: NodeId, to: NodeId, faults: &[Fault]) -> Option<InFlight> {
         let mut effect = LinkEffect::default();
         for fault in faults {
@@ -169,20 +179,21 @@ impl LinkModel {
     }
 }
 
-/// What links remember, by their ends. Most worlds have none that does.
+/// The state of each link, keyed by its endpoints. In most worlds, no link has any state.
 pub(crate) type Lines = BTreeMap<(NodeId, NodeId), Line>;
 
-/// What one link remembers.
+/// The state of one link.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct Line {
-    /// What the last message met.
+    /// The random samples of the previous message.
     last: Option<Draws>,
-    /// When everything that was sent will have left.
+    /// The time at which all queued messages will have left.
     free_at: Instant,
 }
 
 impl Line {
-    /// How long a transmission at `at` waits and takes to leave; `None` when the queue is full.
+    /// Queues a transmission at time `at`. Returns how long it takes to be sent completely, or
+    /// `None` if the queue is full.
     fn queue(&mut self, rate: Rate, at: Instant, size_bytes: u32) -> Option<Span> {
         let per_second = u128::from(rate.bytes_per_second.max(1));
         let backlog = self.free_at.since(at);
@@ -198,7 +209,7 @@ impl Line {
     }
 }
 
-/// What the line does to one message.
+/// The random samples that determine the link's effects on one message.
 #[derive(Clone, Copy, Debug)]
 struct Draws {
     delay: u64,
@@ -211,7 +222,7 @@ struct Draws {
     jitter_spare: u64,
 }
 
-/// A message that is about to pass.
+/// A message that is about to cross a link.
 pub(crate) struct Crossing<'a> {
     pub(crate) seed: Seed,
     pub(crate) ends: (NodeId, NodeId),
@@ -219,34 +230,36 @@ pub(crate) struct Crossing<'a> {
     pub(crate) fate: Fate,
     pub(crate) size_bytes: u32,
     pub(crate) effect: LinkEffect,
-    /// What faults add to the delay.
+    /// The distributions of the extra delay added by faults.
     pub(crate) jitters: Vec<&'a Distribution>,
 }
 
-/// What a link does to a message.
+/// The effect of a link on a message.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Passage {
-    /// How long it travels, or why it does not arrive.
+    /// The message's travel time, or the reason why it does not arrive.
     pub(crate) travels: Result<Span, DropReason>,
-    /// How long a copy of it travels, and what the copy's own effects are drawn by.
+    /// The travel time of the message's duplicate, and the `PathKey` used to sample the effects on
+    /// that duplicate.
     pub(crate) copy: Option<(Span, PathKey)>,
-    /// Whether it was damaged and arrives all the same.
+    /// Whether the message was corrupted but still arrives.
     pub(crate) damaged: bool,
-    /// How a connection gets it through whose first transmission was lost.
+    /// The retransmissions that a connection makes if the first transmission was lost.
     pub(crate) repeats: Option<Repeats>,
 }
 
-/// How a connection goes on with a message whose transmission was lost.
+/// The retransmissions of a message whose first transmission on a connection was lost.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Repeats {
-    /// How long after the message left the last transmission is made: that which gets through, or after which it is given up.
+    /// The time from the message's departure to its last transmission. If that transmission fails,
+    /// the message is abandoned.
     pub(crate) last_after: Span,
-    /// How long the message travels once it gets through.
+    /// The travel time of the successful transmission.
     pub(crate) way: Span,
 }
 
 impl Passage {
-    /// Of a message that has met nothing but the delay of its link.
+    /// Returns the `Passage` for a message that is affected only by its link's delay.
     #[inline]
     pub(crate) fn plain(travels: Span) -> Self {
         Self {
@@ -258,14 +271,15 @@ impl Passage {
     }
 }
 
-/// How long after a message left a connection transmits it for the n-th time again.
+/// Returns the time from a message's departure to its n-th retransmission on a connection.
 pub(crate) fn repeated_after(spec: &LinkSpec, transmission: u32) -> Span {
     let doublings = 1_u64.checked_shl(transmission).unwrap_or(u64::MAX);
     spec.retransmit_after.saturating_mul(doublings - 1)
 }
 
 impl Crossing<'_> {
-    /// Lets the message pass. `damage` damages it by some bits, or says that a checksum would see it.
+    /// Computes the link's effect on the message. The `damage` callback uses the given random bits
+    /// to corrupt the message, or returns `false` if a checksum would detect the corruption.
     pub(crate) fn pass(
         &self,
         spec: &LinkSpec,
@@ -277,8 +291,8 @@ impl Crossing<'_> {
         self.transmit(0, spec, (&impairments, &draws), lines, damage)
     }
 
-    /// Lets a message pass of which a connection has lost so many transmissions, at least one, on a link that may be another
-    /// since.
+    /// Recomputes the link's effect on a message whose first `lost` transmissions on a connection
+    /// were lost. The link may have changed since then. `lost` is at least one.
     pub(crate) fn pass_again(
         &self,
         lost: u32,
@@ -290,7 +304,8 @@ impl Crossing<'_> {
         self.transmit(lost, spec, (&impairments, &self.own_draws()), lines, damage)
     }
 
-    /// Transmits the message, `first` of whose transmissions were lost already, until it gets through or is given up.
+    /// Transmits the message until it gets through or is abandoned, given that `first`
+    /// transmissions have already been lost.
     fn transmit(
         &self,
         first: u32,
@@ -354,7 +369,7 @@ impl Crossing<'_> {
         passage
     }
 
-    /// How long the message travels that is neither lost nor held back.
+    /// Returns the travel time of a message that is neither lost nor held back.
     fn way(&self, spec: &LinkSpec, draws: &Draws, (delay, spare): (u64, u64)) -> Span {
         let own = spec.delay.sample(delay, spare) + self.effect.extra_delay;
         let jitter = |jitter: &&Distribution| jitter.sample(draws.jitter, draws.jitter_spare);
@@ -362,7 +377,8 @@ impl Crossing<'_> {
         jitters.fold(own, |sum, span| sum + span)
     }
 
-    /// How long a transmission waits for its turn and takes to leave; `None` when the queue is full.
+    /// Returns the time that a transmission spends waiting in the queue and being sent, or `None`
+    /// if the queue is full.
     fn queue(
         &self,
         transmission: u32,
@@ -374,7 +390,7 @@ impl Crossing<'_> {
             return Some(Span::ZERO);
         };
         let line = lines.entry(self.ends).or_default();
-        // What is transmitted again later must not keep waiting what is sent until then.
+        // A future retransmission must not delay the messages that are sent before it.
         let mut later = *line;
         let line = if transmission == 0 { line } else { &mut later };
         line.queue(rate, self.left_at + waited, self.size_bytes)
@@ -398,7 +414,8 @@ impl Crossing<'_> {
         }
     }
 
-    /// What the message meets: draws of its own, or those that the message before it met.
+    /// Returns the message's random samples, which are either its own or those of the previous
+    /// message.
     fn draws(&self, impairments: &Impairments, lines: &mut Lines) -> Draws {
         let own = self.own_draws();
         if impairments.correlation_per_million == 0 {

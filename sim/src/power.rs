@@ -1,44 +1,49 @@
-//! Power switches: how a node turns another one off that does not listen any more.
+//! Power switches, which let one node turn off another that has stopped responding.
 //!
-//! Machines hang on switches that can be told what to do over a network of their own, whatever the machines' programs do:
-//! IPMI, a rack's power distribution unit, the interface of who rents them out. Whoever is not sure that another node is dead
-//! can make sure of it: "shoot the other node in the head" (STONITH).
+//! Real machines have power switches that are controlled over a separate network, independently of
+//! the machines' software. Examples are IPMI, a rack's power distribution unit and a hosting
+//! provider's interface. A node that is unsure whether another is dead can use the switch to make
+//! certain, which is called "shoot the other node in the head" (STONITH).
 //!
 //! ```text
 //!   n3                                    switch      n0
-//!     │ switch_power(n0, Off) ─ ─ ─ ─ ─ ─ ─►│          │ paused, cut off, or well
+//!     │ switch_power(n0, Off) ─ ─ ─ ─ ─ ─ ─►│          │ paused, partitioned or healthy
 //!     │ its handler waits                   ├─────────►╳ crash
 //!     │◄ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ ─ done ┤
-//!     ├─ what it orders now leaves when n0 is off
+//!     ├─ later orders take effect once n0 is off
 //! ```
 //!
-//! A node that is off is a [crash](crate::Fault::Crash) that holds, like one that comes from outside: its disk keeps what it keeps when
-//! power fails, and whoever [lifts](crate::World::lift) it has switched the node on. It stands among the faults with the node that
-//! has ordered it ([`Switched`]). Crashes add up as always: a node that is also down for another reason comes up when both are
-//! over. Each node has one switch, and of several orders to it the last one counts.
+//! Powering off a node creates an active [crash](crate::Fault::Crash) fault, like one injected from
+//! outside. The node's disk keeps whatever survives a power failure, and
+//! [lifting](crate::World::lift) the fault switches the node back on. The fault is listed together
+//! with the node that ordered it ([`Switched`]). Crashes accumulate as usual, so a node that is
+//! also down for another reason restarts only when both have ended. Each node has one switch, and
+//! the last order sent to it wins.
 //!
-//! **What real ones do and these do not.** They fail to answer, often for the very reason for which somebody wants to use them
-//! (one cable, one power supply); and they take seconds.
+//! **Differences from real switches.** Real switches can fail to respond, often for the same reason
+//! that they are needed, such as a shared cable or power supply. They also take seconds to act.
 
 use crate::{Instant, NodeId, Span};
 
-/// How long it takes until a node is off, and as long again until who has ordered it knows that.
+/// The time that it takes to power off a node. The confirmation then takes equally long to reach
+/// the node that requested the power-off.
 pub const SWITCHING: Span = Span::from_millis(10);
 
-/// For how long a power cycle leaves a node off.
+/// The time for which a power cycle keeps a node off.
 pub const DARK: Span = Span::from_millis(500);
 
-/// What a power switch is to do with a node.
+/// An action of a node's power switch.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Power {
-    /// Off, until somebody switches it on.
+    /// Switches the node off until it is explicitly switched on again.
     Off,
-    /// Off, and on again after [`DARK`].
+    /// Switches the node off, and on again after [`DARK`].
     Cycle,
 }
 
 impl Power {
-    /// When a node is on again that is switched off `at` an instant, if it comes back by itself.
+    /// Returns the time at which a node switched off at `at` is powered on again, or `None` if that
+    /// does not happen automatically.
     pub fn back_at(self, at: Instant) -> Option<Instant> {
         match self {
             Self::Off => None,
@@ -47,11 +52,11 @@ impl Power {
     }
 }
 
-/// Why a crash holds that no fault from outside is.
+/// The origin of a crash caused by a power switch rather than by an injected fault.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Switched {
-    /// Who has ordered it.
+    /// The node that operated the power switch.
     pub by: NodeId,
-    /// When the power comes back; `None`: when somebody switches it on.
+    /// The time at which power returns, or `None` if the node must be switched on explicitly.
     pub back_at: Option<Instant>,
 }

@@ -1,45 +1,51 @@
-//! The contract of a node's program.
+//! The interface that a node's program implements.
 //!
-//! A [`Process`] is a pure state machine. Messages, timers, finished syncs and requests come in; sends, timers,
-//! replies and notes go out through the [`Context`]; the node's disk is lent for the length of a handler. A process
-//! has no clock, thread, socket, file or random source of its own, so the same program runs under any host:
-//! [`World`](crate::World) is one.
+//! A [`Process`] is a pure state machine. Its inputs are messages, timers, completed syncs and
+//! requests. It sends messages, sets timers, replies and records notes through the [`Context`], and
+//! borrows the node's disk for the duration of a handler. A process has no clock, thread, socket,
+//! file or random source of its own, so the same program runs on any host, such as
+//! [`World`](crate::World).
 //!
 //! ```text
 //!            boot ─► on_message / on_timer / on_synced / on_request ─► …        (state: self)
 //!                        │ reads: clock, random stream, disk                    (lent by the host)
 //!                        ▼
-//!            orders, each stamped with where in the handler it stood:
+//!            orders, each stamped with its position in the handler:
 //!            send · set_timer · cancel_timer · reply · sync_later · note · switch_power
 //! ```
 //!
-//! **Fail-stop.** A handler that can't go on returns [`Halt`]: the node stops until somebody restarts it. A bug panics.
+//! **Fail-stop.** A handler that cannot continue returns [`Halt`], and the node stops until it is
+//! restarted. A bug causes a panic.
 //!
-//! **Recovery is a handler.** [`Process::boot`] runs at the first start and at every restart, may use the disk, takes
-//! virtual time, and can itself be cut short by a crash. There is no other way for state to come back.
+//! **Recovery is a handler.** [`Process::boot`] runs at the first start and at every restart. It
+//! may use the disk, takes virtual time, and can itself be interrupted by a crash. It is the only
+//! way to recover state.
 
 use crate::disk::DiskError;
 use crate::{Context, Datum, NodeId, Payload, RequestId, SyncTicket};
 
-/// A node's program. See the [module](self) for the rules.
+/// A node's program. See the [module](self) documentation for the rules that it must follow.
 pub trait Process: Clone + Send + Sync + 'static {
-    /// What the node is told at every boot: its part, the other nodes, its settings.
+    /// The configuration that the node receives at every boot, such as its role, the other nodes
+    /// and its settings.
     type Config: Clone + std::fmt::Debug + Send + Sync + 'static;
-    /// What it sends to other nodes.
+    /// The type of the messages sent to other nodes.
     type Message: Payload;
-    /// What it tells itself later.
+    /// The type of the data attached to timers.
     type Timer: Datum;
-    /// What a user asks of it (clients only).
+    /// The type of user requests, which only clients receive.
     type Request: Datum;
-    /// What it answers to a request.
+    /// The type of replies to requests.
     type Reply: Datum;
-    /// What it tells the audience: a marked meaning such as "became leader". No process can read notes.
+    /// The type of notes, which mark significant events such as "became leader" for observers.
+    /// Processes cannot read notes.
     type Note: Datum;
 
-    /// Starts the node, at first and after every crash. Whatever is not on the disk is gone.
+    /// Starts the node, initially and after every crash. Any state that is not on the disk has been
+    /// lost.
     fn boot(config: &Self::Config, cx: &mut Context<'_, Self>) -> Result<Self, Halt>;
 
-    /// A message has arrived.
+    /// Handles an incoming message.
     fn on_message(
         &mut self,
         from: NodeId,
@@ -47,13 +53,15 @@ pub trait Process: Clone + Send + Sync + 'static {
         cx: &mut Context<'_, Self>,
     ) -> Result<(), Halt>;
 
-    /// A timer that was set and not cancelled is due.
+    /// Handles a timer that is due and has not been cancelled.
     fn on_timer(&mut self, timer: Self::Timer, cx: &mut Context<'_, Self>) -> Result<(), Halt>;
 
-    /// A sync ordered by [`Context::sync_later`] has completed: what it covers is durable.
+    /// Handles the completion of a sync started by [`Context::sync_later`]. The data that it covers
+    /// is now durable.
     fn on_synced(&mut self, ticket: SyncTicket, cx: &mut Context<'_, Self>) -> Result<(), Halt>;
 
-    /// A user asks. The process owes one [`Context::reply`] with this `id`, now or later.
+    /// Handles a user's request. The process must call [`Context::reply`] once with this `id`,
+    /// either now or later.
     fn on_request(
         &mut self,
         id: RequestId,
@@ -62,39 +70,39 @@ pub trait Process: Clone + Send + Sync + 'static {
     ) -> Result<(), Halt>;
 }
 
-/// Why a process stops itself.
+/// The reason why a process halts.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum Halt {
-    /// The disk refused, and going on would break a promise.
+    /// A disk operation failed, and continuing would violate a guarantee.
     #[error("disk: {0}")]
     Disk(#[from] DiskError),
-    /// What was found on the disk can't be trusted.
+    /// The data on the disk cannot be trusted.
     #[error("corrupt state: {0}")]
     Corrupt(String),
-    /// The program has a reason of its own to stop.
+    /// The program stopped for an application-specific reason.
     #[error("stopped: {0}")]
     Stopped(String),
 }
 
-/// The answer to a request, as the one who asked may book it.
+/// The outcome of a request, from the requester's point of view.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Outcome<R> {
-    /// It happened, and this is the result.
+    /// The request succeeded with this result.
     Ok(R),
-    /// It surely had no effect, and never will.
+    /// The request definitely had no effect, and never will.
     Fail(Reason),
-    /// Nobody knows: it may have happened, or may happen yet.
+    /// The outcome is unknown. The request may have taken effect, or may still do so.
     Info(Reason),
 }
 
-/// Why a request has no result.
+/// The reason why a request has no result.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Reason {
-    /// No answer came in time.
+    /// No response arrived in time.
     Timeout,
-    /// A queue on the way was full.
+    /// A queue along the request's path was full.
     Overloaded,
-    /// The node asked is not the one that does this.
+    /// The node that received the request is not responsible for it.
     WrongNode,
     /// The node is down or was never started.
     Unavailable,
@@ -102,14 +110,14 @@ pub enum Reason {
     ClientCrashed,
     /// The run ended while the request was open.
     EndOfRun,
-    /// The request itself is not acceptable (a key that is too long).
+    /// The request is invalid, for example because its key is too long.
     Refused,
-    /// It was in the way of something else, and was given up for that.
+    /// The request was cancelled because it was blocking other work.
     Cancelled,
 }
 
 impl Reason {
-    /// The reason as a short stable name, for reports and histories.
+    /// Returns the reason as a short, stable name for reports and histories.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Timeout => "timeout",

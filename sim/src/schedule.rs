@@ -1,88 +1,94 @@
-//! Schedules: the fate of single messages, named by what they are.
+//! Schedules, which predetermine what happens to individual messages. Messages are identified by
+//! their kind and sequence number.
 //!
-//! What a link does to a message is drawn by the message's path (see [`fate`](crate::fate)), which is right for exploring
-//! and useless for telling a story: change the code a little, and the paths are others. A schedule names a message as a
-//! person would: *the third `append` from n0 to n2*, or *the first one sent after 350 ms*. What it says of that message
-//! comes in the place of what is drawn for it, and touches no other.
+//! A link's effect on a message is normally sampled from the message's path (see
+//! [`fate`](crate::fate)). That suits exploration but not reproducible examples, because a small
+//! code change alters the paths. A schedule instead identifies a message as a person would, such as
+//! *the third `append` from n0 to n2* or *the first one sent after 350 ms*. The scheduled fate
+//! replaces the sampled fate of that message and affects no other message.
 //!
 //! ```text
-//!   append  n0 ► n2     1    2    3    4    5          counted as they are sent, over all lives of both nodes
+//!   append  n0 ► n2     1    2    3    4    5          counted as they are sent, across all incarnations of both nodes
 //!                                 │
 //!                                 └─ delay 2 s         arrives 2 s after it left, whatever the link would have done
 //! ```
 //!
-//! - **What is counted** are messages of one kind from one node to another, in the order in which their sending is ordered,
-//!   from those that leave at or after [`MessageName::after`] on. One that is lost, or sent into a cut, counts as well.
-//! - **What a fate can't do** is to overrule a fault's cut, a receiver that is down, or the order of a connection: what
-//!   was sent after a late message on the same connection waits behind it, as it does in TCP.
-//! - **A world without a schedule** pays one look at a pointer for each message.
+//! - **Counting.** Messages of one kind from one node to another are counted in the order in which
+//!   they are sent, starting with those that leave at or after [`MessageName::after`]. Messages
+//!   that are lost or sent over a cut link also count.
+//! - **Limits.** A fate cannot override a cut link, a receiver that is down, or the ordering of a
+//!   connection. Messages sent after a delayed message on the same connection wait behind it, as in
+//!   TCP.
+//! - **Cost.** A world without a schedule pays for one pointer check per message.
 //!
-//! The same bookkeeping can write down what became of every message ([`MessageSent`]), which is how a drawn run is made
-//! into one that is written down.
+//! The same mechanism can record the fate of every message ([`MessageSent`]), which turns a random
+//! run into an explicit schedule.
 
 use std::collections::BTreeMap;
 
 use crate::{ChunkedVec, EventId, Instant, Kind, NodeId, Span};
 
-/// A message, named by what it is.
+/// Identifies a message by its link, its kind and its position among the messages of that kind on
+/// that link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct MessageName {
-    /// Who sends it.
+    /// The sender.
     pub from: NodeId,
-    /// Who is to get it.
+    /// The receiver.
     pub to: NodeId,
-    /// What it is.
+    /// The kind of message.
     pub kind: Kind,
-    /// Counted from those that leave then or later on.
+    /// Only messages that leave at or after this time are counted.
     pub after: Instant,
-    /// How many-th of these it is, from 1. There is no message 0.
+    /// The message's position among the counted messages, starting at 1. There is no message 0.
     pub number: u32,
 }
 
-/// What becomes of a message.
+/// The fate that a schedule assigns to a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum MessageFate {
-    /// It travels for so long, and is not lost on the way.
+    /// The message is delivered after this travel time and is never lost.
     Delay(Span),
-    /// It is lost, on a connection too (which gives it up).
+    /// The message is lost. A connection abandons it instead of retransmitting it.
     Lose,
-    /// It arrives at this instant, or when it would have without this, whichever is later.
+    /// The message arrives at this instant or at its normal time, whichever is later.
     HoldUntil(Instant),
-    /// It arrives as it would have, and once more so long after that.
+    /// The message arrives normally, and again after this additional delay.
     Duplicate(Span),
 }
 
-/// A message, and what becomes of it.
+/// A message and its scheduled fate.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct ScheduledMessage {
-    /// Which one.
+    /// The name of the message.
     pub message: MessageName,
-    /// What becomes of it.
+    /// The message's fate.
     pub fate: MessageFate,
 }
 
-/// What a link did to one message.
+/// A record of a link's effect on one message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct MessageSent {
-    /// Its name, counted from the beginning of the run.
+    /// The message's `MessageName`, with messages counted from the start of the run.
     pub name: MessageName,
-    /// When it left.
+    /// The time at which the message left.
     pub left_at: Instant,
-    /// How long it was to travel, but for the order of its connection and for cuts; `None`: it was lost.
+    /// The message's travel time, ignoring connection ordering and cuts, or `None` if it was lost.
     pub travels: Option<Span>,
-    /// The event of its sending.
+    /// The event in which the message was sent.
     pub sent_by: EventId,
 }
 
-/// The messages of one kind on one link.
+/// The schedule's state for the messages of one kind on one link.
 #[derive(Clone, Debug, Default)]
 struct Line {
     count: u32,
-    /// Fates that have not come true, and how many messages each still lets pass.
+    /// The pending `MessageFate`s. Each is stored with the time at which counting starts and the
+    /// number of messages left until it applies.
     fates: Vec<(Instant, u32, MessageFate)>,
 }
 
-/// A schedule, as far as a run has come in it.
+/// A schedule and a run's progress through it.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Schedule {
     lines: BTreeMap<(NodeId, NodeId, Kind), Line>,
@@ -105,8 +111,9 @@ impl Schedule {
         self.log.as_ref()
     }
 
-    /// A message is about to leave: how many-th of its kind on its link it is, and what the schedule says of it. Where
-    /// several names mean it, the first that was added holds.
+    /// Counts a message that is about to be sent. Returns its position among messages of the same
+    /// kind on the same link, and its scheduled `MessageFate`, if any. If several entries match the
+    /// message, the one added first applies.
     pub(crate) fn next(
         &mut self,
         (from, to): (NodeId, NodeId),
@@ -129,7 +136,8 @@ impl Schedule {
         (line.count, chosen)
     }
 
-    /// A message that was sent travels for longer, or not so long, or not for ever: its link has changed. It is told again.
+    /// Records a new travel time for a message that has already been sent, after a change to its
+    /// link has affected its delivery.
     pub(crate) fn amend(&mut self, sent_by: EventId, travels: Option<Span>) {
         let Some(log) = &mut self.log else {
             return;

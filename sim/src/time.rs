@@ -1,12 +1,16 @@
-//! Virtual time: integer nanoseconds, and nothing else.
+//! Virtual time, measured in integer nanoseconds.
 //!
-//! Three readings are kept apart by type, because mixing them is how real systems go wrong:
+//! Three kinds of time have separate types, because confusing them is a common source of bugs in
+//! real systems:
 //!
-//! - [`Instant`] is the world's own time. Only the world and its observers know it; a process never sees it.
-//! - [`LocalInstant`] is one node's monotonic clock, which drifts against the world. Timers run on it.
-//! - [`WallTime`] is one node's calendar clock, which has an offset too and may jump. Timestamps come from it.
+//! - [`Instant`] is world time. Only the world and its observers know it, and a process never sees
+//!   it.
+//! - [`LocalInstant`] is one node's monotonic clock, which drifts relative to world time. It drives
+//!   timers.
+//! - [`WallTime`] is one node's calendar clock, which also has an offset and may jump. It provides
+//!   timestamps.
 //!
-//! A [`Span`] is a length of time on any of them.
+//! A [`Span`] is a duration on any of these clocks.
 
 use std::fmt;
 use std::ops::{Add, AddAssign, Sub};
@@ -16,67 +20,67 @@ use std::ops::{Add, AddAssign, Sub};
 pub struct Span(u64);
 
 impl Span {
-    /// No time at all.
+    /// A span of zero length.
     pub const ZERO: Self = Self(0);
-    /// The longest span there is, about 584 years.
+    /// The longest representable span, about 584 years.
     pub const MAX: Self = Self(u64::MAX);
-    /// The shortest span that prints in minutes, hours and days: ten minutes.
+    /// Ten minutes, the shortest span that is displayed in minutes, hours and days.
     pub const LONG: Self = Self::from_secs(600);
 
-    /// A span of `nanos` nanoseconds.
+    /// Creates a span of `nanos` nanoseconds.
     #[inline]
     pub const fn from_nanos(nanos: u64) -> Self {
         Self(nanos)
     }
 
-    /// A span of `micros` microseconds; saturates.
+    /// Creates a span of `micros` microseconds, saturating on overflow.
     #[inline]
     pub const fn from_micros(micros: u64) -> Self {
         Self(micros.saturating_mul(1_000))
     }
 
-    /// A span of `millis` milliseconds; saturates.
+    /// Creates a span of `millis` milliseconds, saturating on overflow.
     #[inline]
     pub const fn from_millis(millis: u64) -> Self {
         Self(millis.saturating_mul(1_000_000))
     }
 
-    /// A span of `secs` seconds; saturates.
+    /// Creates a span of `secs` seconds, saturating on overflow.
     #[inline]
     pub const fn from_secs(secs: u64) -> Self {
         Self(secs.saturating_mul(1_000_000_000))
     }
 
-    /// The span in nanoseconds.
+    /// Returns the span in nanoseconds.
     #[inline]
     pub const fn as_nanos(self) -> u64 {
         self.0
     }
 
-    /// The span in milliseconds, for statistics and drawing only.
+    /// Returns the span in milliseconds. Use this only for statistics and drawing.
     pub fn as_millis_f64(self) -> f64 {
         self.0 as f64 / 1e6
     }
 
-    /// This span and another; saturates.
+    /// Adds two spans, saturating on overflow.
     #[inline]
     pub const fn saturating_add(self, other: Self) -> Self {
         Self(self.0.saturating_add(other.0))
     }
 
-    /// This span less another, or zero.
+    /// Subtracts `other` from this span, saturating at zero.
     #[inline]
     pub const fn saturating_sub(self, other: Self) -> Self {
         Self(self.0.saturating_sub(other.0))
     }
 
-    /// This span `factor` times; saturates.
+    /// Multiplies the span by `factor`, saturating on overflow.
     #[inline]
     pub const fn saturating_mul(self, factor: u64) -> Self {
         Self(self.0.saturating_mul(factor))
     }
 
-    /// A long span cut to its two largest units, for narrow columns.
+    /// Truncates a long span to its two largest units, for display in narrow columns.
     ///
     /// ```
     /// # use seedbed_sim::Span;
@@ -95,8 +99,9 @@ impl Span {
         Self(self.0 - self.0 % smaller_unit.0)
     }
 
-    /// Writes the span in days, hours and minutes, omitting the parts that are zero.
-    /// `format_remainder` writes what is left below a minute, or a span of zero.
+    /// Formats the span in days, hours and minutes, omitting any parts that are zero.
+    /// `format_remainder` formats any remainder of less than a minute, and is also used for a zero
+    /// span.
     ///
     /// ```
     /// # use seedbed_sim::Span;
@@ -134,8 +139,9 @@ impl AddAssign for Span {
     }
 }
 
-/// Prints with the unit a person would choose: `750 ns`, `12.5 µs`, `3.25 ms`, `2.5 s`. From [`Span::LONG`] on, it prints days, hours
-/// and minutes first: `3 h 30 min`, `12 d`.
+/// Formats the span in its most natural unit, as in `750 ns`, `12.5 µs`, `3.25 ms` or `2.5 s`.
+/// Spans of at least [`Span::LONG`] start with days, hours and minutes, as in `3 h 30 min` or
+/// `12 d`.
 impl fmt::Display for Span {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         if *self >= Self::LONG {
@@ -169,33 +175,35 @@ macro_rules! instant_like {
         impl $name {
             /// The first instant of this clock.
             pub const ZERO: Self = Self(0);
-            /// An instant that never comes.
+            /// An instant that is never reached.
             pub const NEVER: Self = Self(u64::MAX);
 
-            /// The instant `nanos` nanoseconds after the clock's zero.
+            /// Returns the instant `nanos` nanoseconds after the clock's zero.
             #[inline]
             pub const fn from_nanos(nanos: u64) -> Self {
                 Self(nanos)
             }
 
-            /// The instant `millis` milliseconds after the clock's zero; saturates.
+            /// Returns the instant `millis` milliseconds after the clock's zero, saturating on
+            /// overflow.
             #[inline]
             pub const fn from_millis(millis: u64) -> Self {
                 Self(millis.saturating_mul(1_000_000))
             }
 
-            /// Nanoseconds since the clock's zero.
+            /// Returns the number of nanoseconds since the clock's zero.
             #[inline]
             pub const fn as_nanos(self) -> u64 {
                 self.0
             }
 
-            /// Milliseconds since the clock's zero, for statistics and drawing only.
+            /// Returns the number of milliseconds since the clock's zero. Use this only for
+            /// statistics and drawing.
             pub fn as_millis_f64(self) -> f64 {
                 self.0 as f64 / 1e6
             }
 
-            /// The time from `earlier` to this instant, or zero when `earlier` is later.
+            /// Returns the time from `earlier` to this instant, or zero if `earlier` is later.
             #[inline]
             pub const fn since(self, earlier: Self) -> Span {
                 Span(self.0.saturating_sub(earlier.0))
@@ -228,21 +236,23 @@ macro_rules! instant_like {
 }
 
 instant_like! {
-    /// The world's time: nanoseconds since the world began.
+    /// An instant in world time, measured in nanoseconds since the world began.
     Instant
 }
 instant_like! {
-    /// A reading of one node's monotonic clock, in its own (drifting) nanoseconds. It never goes back and
-    /// goes on through restarts, pauses and jumps of the wall clock.
+    /// A reading of one node's monotonic clock, in that node's drifting nanoseconds. The clock
+    /// never goes backwards, and keeps running through restarts, pauses and wall clock jumps.
     LocalInstant
 }
 instant_like! {
-    /// A reading of one node's wall clock: nanoseconds since the Unix epoch, as that node believes.
+    /// A reading of one node's wall clock, in nanoseconds since the Unix epoch according to that
+    /// node.
     WallTime
 }
 
-/// Prints milliseconds with three decimals, so that columns of instants line up: `12.500 ms`. From [`Span::LONG`] on, it prints days, hours
-/// and minutes first: `3 h 40 min 2.5 ms`.
+/// Formats the instant in milliseconds with three decimals, as in `12.500 ms`, so that columns of
+/// instants line up. Instants from [`Span::LONG`] onwards start with days, hours and minutes, as in
+/// `3 h 40 min 2.5 ms`.
 impl fmt::Display for Instant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let elapsed = Span(self.0);
@@ -253,14 +263,14 @@ impl fmt::Display for Instant {
     }
 }
 
-/// Prints like an [`Instant`].
+/// Formats the reading in the same way as an [`Instant`].
 impl fmt::Display for LocalInstant {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         Instant(self.0).fmt(f)
     }
 }
 
-/// Prints milliseconds since the Unix epoch, with three decimals.
+/// Formats the reading as milliseconds since the Unix epoch, with three decimals.
 impl fmt::Display for WallTime {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write_millis(self.0, f)
@@ -273,7 +283,7 @@ fn write_millis(nanos: u64, f: &mut fmt::Formatter<'_>) -> fmt::Result {
 }
 
 impl WallTime {
-    /// What a perfect wall clock shows when the world begins: 2017-03-16 00:00:00 UTC.
+    /// The reading of a perfect wall clock when the world begins, 2017-03-16 00:00:00 UTC.
     pub const AT_WORLD_START: Self = Self(1_489_622_400_000_000_000);
 }
 

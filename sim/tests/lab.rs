@@ -1,4 +1,4 @@
-//! A small world to try things in.
+//! A small world for tests.
 
 use seedbed_sim::*;
 
@@ -37,7 +37,7 @@ pub(crate) fn five_ms() -> Distribution {
     Distribution::fixed(Span::from_millis(5)).unwrap()
 }
 
-/// A world with two nodes that are 5 ms apart, booted.
+/// A world with two booted nodes that are 5 ms apart.
 pub(crate) struct Lab {
     pub(crate) world: World<Probe>,
     pub(crate) ear: Ear,

@@ -1,4 +1,5 @@
-//! The world from outside: its rules, its faults and its disks. One binary, since each costs a link.
+//! Integration tests of the world's rules, faults and disks. They form a single binary, because
+//! each binary adds link time.
 
 mod disk;
 mod faults;

@@ -1,36 +1,38 @@
-//! A process that does what its requests say, for forcing every rule of the world.
+//! A test process that does whatever its requests specify, so that tests can exercise every rule of
+//! the world.
 
 use seedbed_sim::*;
 
 #[derive(Clone, Debug, Hash, PartialEq)]
 pub(crate) enum Ask {
-    /// Send `count` numbered messages to a node and answer at once.
+    /// Sends `count` numbered messages to a node, and replies immediately.
     Send { to: NodeId, count: u32 },
-    /// Append a KiB, sync (or not), then tell a node, then answer.
+    /// Appends a KiB, optionally syncs, sends a message to a node, and replies.
     Write { sync: bool, tell: NodeId },
-    /// Append a KiB, begin a sync, and answer when it is done.
+    /// Appends a KiB, starts a sync, and replies when it completes.
     WriteLater,
-    /// Work for a while, then tell a node and answer.
+    /// Works for `span`, sends a message to a node, and replies.
     Work { span: Span, tell: NodeId },
-    /// Set timers with these delays; cancel those at these indices.
+    /// Sets timers with the given delays, and cancels those at the given indices.
     Timers {
         delays: Vec<Span>,
         cancel: Vec<usize>,
     },
-    /// Never answer.
+    /// Never replies.
     Ignore,
-    /// Stop.
+    /// Halts the process.
     Halt,
-    /// What do your clocks show? The answer is the monotonic one; the wall clock is noted.
+    /// Replies with the monotonic clock's reading, and records the wall clock's reading in a note.
     Clock,
-    /// Append a KiB and sync, tell a node, append another, tell a node, then answer.
+    /// Appends a KiB, syncs and sends a message, then appends another KiB, sends another message
+    /// and replies.
     WriteTwice {
         tell_between: NodeId,
         tell_after: NodeId,
     },
-    /// Send a numbered message that no checksum guards, and answer at once.
+    /// Sends a numbered message without checksum protection, and replies immediately.
     SendUnchecked { to: NodeId },
-    /// Have a node's power switched, then tell a node and answer.
+    /// Switches a node's power, sends a message to a node, and replies.
     Switch {
         node: NodeId,
         power: Power,
@@ -70,7 +72,7 @@ datum!(Tick, "tick");
 datum!(Heard, "heard");
 datum!(Done, "done");
 
-/// Messages with numbers from here on are not guarded by a checksum.
+/// The first message number that is not protected by a checksum.
 pub(crate) const UNCHECKED: u32 = 1_000_000;
 
 impl Payload for Told {
@@ -212,7 +214,7 @@ impl Process for Probe {
     }
 }
 
-/// What an onlooker heard.
+/// An observer that collects notes, replies and records.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ear {
     pub notes: Vec<(Instant, NodeId, Heard)>,
@@ -233,7 +235,7 @@ impl Observer<Probe> for Ear {
 }
 
 impl Ear {
-    /// The numbers that reached `node`, in order.
+    /// Returns the numbers of the messages that reached `node`, in order.
     pub(crate) fn numbers_at(&self, node: NodeId) -> Vec<u32> {
         let heard = self.notes.iter().filter(|(_, at, _)| *at == node);
         heard
@@ -247,7 +249,7 @@ impl Ear {
             .collect()
     }
 
-    /// When `node` heard the first message.
+    /// Returns the time at which `node` received its first message.
     pub(crate) fn first_message_at(&self, node: NodeId) -> Option<Instant> {
         let is_message = |note: &Heard| matches!(note, Heard::Message { .. });
         self.notes
@@ -256,7 +258,7 @@ impl Ear {
             .map(|(at, ..)| *at)
     }
 
-    /// The timers that fired, with their instants.
+    /// Returns the timers that fired, with their times.
     pub(crate) fn ticks(&self) -> Vec<(Instant, usize)> {
         let tick = |(at, _, note): &(Instant, NodeId, Heard)| {
             if let Heard::Ticked(index) = note {
@@ -268,7 +270,7 @@ impl Ear {
         self.notes.iter().filter_map(tick).collect()
     }
 
-    /// How many KiB each boot found.
+    /// Returns the number of KiB that each boot found on the disk.
     pub(crate) fn boots(&self) -> Vec<u64> {
         let boot = |(_, _, note): &(Instant, NodeId, Heard)| {
             if let Heard::Booted { kib_found } = note {
@@ -280,7 +282,7 @@ impl Ear {
         self.notes.iter().filter_map(boot).collect()
     }
 
-    /// Why messages were dropped.
+    /// Returns the reason for each dropped message.
     pub(crate) fn drops(&self) -> Vec<DropReason> {
         let dropped = self
             .records

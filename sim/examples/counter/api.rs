@@ -23,7 +23,7 @@ impl Datum for Reply {
     }
 }
 
-/// The command that a request stands for, or `None` to refuse it.
+/// Returns the command that a request represents, or `None` to reject the request.
 pub(crate) fn command(request: &Request) -> Option<Command> {
     Some(request.0)
 }

@@ -15,7 +15,7 @@ const CLIENT: NodeId = NodeId(2);
 const INCREMENTS: u64 = 20;
 const SEEDS: u64 = 100;
 
-/// What the client was told, in order.
+/// The outcomes that the client received, in order.
 struct Outcomes(Vec<Outcome<Reply>>);
 
 impl Observer<Node> for Outcomes {
@@ -24,7 +24,8 @@ impl Observer<Node> for Outcomes {
     }
 }
 
-/// Increments every 30 ms while each victim is down for about 90 ms, and then reads.
+/// Increments the counter every 30 ms, crashes each victim for about 90 ms, and finally reads the
+/// total.
 fn run(seed: Seed, config: Config, victims: &[NodeId]) -> Outcomes {
     let delay = Distribution::uniform(Span::from_millis(1), Span::from_millis(5)).unwrap();
     let nodes = ["primary", "backup", "client"].map(|name| NodeSpec::new(name, config));
@@ -42,7 +43,7 @@ fn run(seed: Seed, config: Config, victims: &[NodeId]) -> Outcomes {
     for tick in 0..INCREMENTS {
         let path = PathKey::of_name("increment", tick);
         world.invoke(CLIENT, Request(Command::Increment), path, &mut outcomes);
-        // Stop somewhere in this tick, so that a crash can hit a request halfway.
+        // Stop at a random point in this tick, so that a crash can interrupt a request.
         let pause = random.uniform(Span::ZERO, Span::from_millis(29));
         world.run_until(world.now() + pause, &mut outcomes);
         for (&node, &crash_tick) in victims.iter().zip(&crash_ticks) {
@@ -64,7 +65,8 @@ fn run(seed: Seed, config: Config, victims: &[NodeId]) -> Outcomes {
     outcomes
 }
 
-/// Every acknowledged increment must count. One that timed out may count.
+/// Checks that the total includes every acknowledged increment. An increment that timed out may or
+/// may not be included.
 fn check(Outcomes(outcomes): Outcomes) -> Result<(), String> {
     let [increments @ .., Outcome::Ok(Reply(total))] = &outcomes[..] else {
         return Err("the final read got no answer".to_owned());

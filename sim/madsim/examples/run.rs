@@ -1,4 +1,4 @@
-//! Runs a scenario of the catalog on madsim and prints its report.
+//! Runs a scenario from the catalog on madsim and prints its report.
 #![allow(
     clippy::print_stdout,
     clippy::print_stderr,

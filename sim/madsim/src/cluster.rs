@@ -1,4 +1,5 @@
-//! The supervisor's side: nodes are made, asked, hurt and looked at from here.
+//! The supervisor's interface for creating nodes, sending them requests, injecting faults and
+//! inspecting them.
 
 use std::collections::VecDeque;
 use std::future::Future;
@@ -22,54 +23,54 @@ use crate::machine::{Item, Machine};
 use crate::time::Time;
 use crate::wire::{Packet, TRAVEL_MIN, Wire};
 
-/// How often it is looked whether all nodes boot.
+/// The interval at which the supervisor checks whether all nodes have started booting.
 const POLL: Span = Span::from_nanos(100);
-/// The port of a node's first life; each further life has the next.
+/// The port of a node's first incarnation. Each later incarnation uses the next port.
 const FIRST_PORT: u16 = 1_024;
 
-/// What a cluster is to be.
+/// The specification of a cluster.
 pub struct ClusterSpec<P: Process> {
-    /// Its nodes; a node's [`NodeId`] is its index.
+    /// The cluster's nodes. A node's [`NodeId`] is its index.
     pub nodes: Vec<NodeSpec<P>>,
-    /// What lies between them.
+    /// The network between the nodes.
     pub network: NetworkSpec,
-    /// What is drawn from: nodes' streams and the fates of messages. (madsim's own dice have a seed of theirs; see
-    /// [`on_fresh_thread`].)
+    /// The seed for the nodes' random streams and for the network's random decisions about each
+    /// message. madsim's own randomness has a separate seed (see [`on_fresh_thread`]).
     pub seed: Seed,
 }
 
-/// A request that was answered.
+/// The response to a request.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Answer<R> {
-    /// Which.
+    /// The ID of the request.
     pub request: RequestId,
-    /// When.
+    /// The time of the response.
     pub at: Instant,
-    /// By the node; or, where it could not, by this host.
+    /// The outcome, as reported by the node, or by this host if the node could not respond.
     pub outcome: Outcome<R>,
 }
 
-/// A note that a node made.
+/// A note recorded by a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Noted<N> {
-    /// The node.
+    /// The node that recorded the note.
     pub node: NodeId,
-    /// When.
+    /// The time of the response.
     pub at: Instant,
-    /// What it marked.
+    /// The contents of the note.
     pub note: N,
 }
 
-/// What nodes and supervisor share.
+/// The state shared by the nodes and the supervisor.
 pub(crate) struct Shared<P: Process> {
     pub(crate) time: Time,
     pub(crate) handle: Handle,
-    /// Where messages sleep on their way: it never dies.
+    /// The madsim node that runs the tasks of messages in transit. It is never killed.
     pub(crate) wire_node: NodeHandle,
     state: Mutex<State<P>>,
-    /// Tells the supervisor of answers.
+    /// Notifies the supervisor of new responses.
     pub(crate) news: Notify,
-    /// Tells nodes that all of them have sockets.
+    /// Notifies the nodes once all of them have bound their sockets.
     pub(crate) all_bound: Notify,
 }
 
@@ -78,9 +79,9 @@ pub(crate) struct State<P: Process> {
     pub(crate) wire: Wire<P>,
     pub(crate) faults: Vec<Active>,
     pub(crate) fault_count: u32,
-    /// How many nodes have a socket for their first life.
+    /// The number of nodes whose first incarnation has bound its socket.
     pub(crate) bound: usize,
-    /// How many boots have begun.
+    /// The number of boots that have started.
     pub(crate) booted: usize,
     answers: VecDeque<Answer<P::Reply>>,
     notes: Vec<Noted<P::Note>>,
@@ -94,7 +95,7 @@ impl<P: Process> State<P> {
         &mut self.machines[node.index()]
     }
 
-    /// Something happened that tells this run from others.
+    /// Adds an event to the fingerprint that distinguishes this run from others.
     pub(crate) fn happened(&mut self, what: &str, node: NodeId, at: Instant) {
         self.events += 1;
         self.fingerprint = stable_hash(&(self.fingerprint, what, node, at.as_nanos()));
@@ -113,7 +114,7 @@ impl<P: Process> State<P> {
         self.notes.push(Noted { node, at, note });
     }
 
-    /// The faults that hold.
+    /// Returns the active faults.
     pub(crate) fn holding(&self) -> Vec<Fault> {
         let faults = self.faults.iter();
         faults.map(|active| active.fault.clone()).collect()
@@ -122,7 +123,7 @@ impl<P: Process> State<P> {
 
 impl<P: Process> Shared<P> {
     pub(crate) fn state(&self) -> MutexGuard<'_, State<P>> {
-        // One thread runs everything; what is poisoned is about to be dropped.
+        // Everything runs on one thread, so poisoned state is about to be dropped anyway.
         self.state.lock().unwrap_or_else(PoisonError::into_inner)
     }
 
@@ -132,9 +133,10 @@ impl<P: Process> Shared<P> {
         SocketAddr::new(ip, FIRST_PORT + life)
     }
 
-    /// Lets a packet sleep until shortly before it is due, then sends it from the socket that it left by to that of its
-    /// receiver, where a task of its own takes it out. If the receiver has no socket then, or the connection led to
-    /// another life, it is lost.
+    /// Delays a packet until shortly before it is due, and then sends it from the sender's socket
+    /// to the receiver's, where a dedicated task receives it. The packet is lost if the receiver
+    /// has no socket at that time, or if the packet's connection was to a different incarnation of
+    /// the receiver.
     pub(crate) fn carry(self: &Arc<Self>, from: Endpoint, packet: Packet<P>) {
         let shared = Arc::clone(self);
         self.wire_node.spawn(async move {
@@ -154,7 +156,8 @@ impl<P: Process> Shared<P> {
         });
     }
 
-    /// The socket that a packet is for, and where its node's tasks run; it is lost when there is none.
+    /// Returns a packet's destination socket and the madsim node that runs the receiver's tasks. If
+    /// there is no such socket, the packet is lost.
     fn receiver_of(&self, packet: &Packet<P>) -> Option<(Endpoint, TaskNode)> {
         let mut state = self.state();
         let receiver = state.machine(packet.to);
@@ -184,12 +187,13 @@ pub struct Cluster<P: Process> {
 }
 
 impl<P: Process> Cluster<P> {
-    /// Starts all nodes. Must be called within madsim's runtime; virtual time begins when it returns.
+    /// Starts all nodes. Must be called within madsim's runtime. Virtual time begins when this
+    /// function returns.
     pub async fn start(spec: ClusterSpec<P>) -> Self {
         Self::start_with_disk_times(spec, Vec::new()).await
     }
 
-    /// The same, with disks whose operations take what is drawn.
+    /// Starts all nodes, with disks whose operation times are sampled from `times`.
     pub async fn start_with_disk_times(
         spec: ClusterSpec<P>,
         times: Vec<(NodeId, DiskTimes)>,
@@ -239,19 +243,19 @@ impl<P: Process> Cluster<P> {
         }
         shared.time.begin();
         shared.all_bound.notify_waiters();
-        // Nodes boot before anything else happens, as in the world.
+        // Nodes boot before anything else happens, as in the main simulator.
         while shared.state().booted < count {
             shared.time.sleep_until(shared.time.now() + POLL).await;
         }
         Self { shared }
     }
 
-    /// Virtual time.
+    /// Returns the current virtual time.
     pub fn now(&self) -> Instant {
         self.shared.time.now()
     }
 
-    /// Waits until `at`, or until an answer has come.
+    /// Waits until `at`, or until a response arrives.
     pub async fn wait(&self, at: Instant) {
         if self.shared.state().answers.is_empty() {
             let news = pin!(self.shared.news.notified());
@@ -259,15 +263,16 @@ impl<P: Process> Cluster<P> {
         }
     }
 
-    /// Waits until `at`, whatever comes.
+    /// Waits until `at`, even if responses arrive.
     pub async fn run_until(&self, at: Instant) {
         self.shared.time.sleep_until(at).await;
     }
 
-    /// A user asks `node` now. One that is down refuses at once; one that crashes first leaves the outcome unknown.
+    /// Sends a user's request to `node` now. A node that is down rejects it immediately. If the
+    /// node crashes before responding, the outcome is unknown.
     ///
     /// # Panics
-    /// When there is no such node.
+    /// Panics if the node does not exist.
     pub fn ask(&self, node: NodeId, request: P::Request) -> RequestId {
         let now = self.now();
         let mut state = self.shared.state();
@@ -285,17 +290,18 @@ impl<P: Process> Cluster<P> {
         id
     }
 
-    /// The answers that have come since this was last called, in their order.
+    /// Returns the responses that have arrived since the last call, in order.
     pub fn take_answers(&self) -> Vec<Answer<P::Reply>> {
         self.shared.state().answers.drain(..).collect()
     }
 
-    /// The notes that nodes have made since this was last called, in their order.
+    /// Returns the notes that nodes have recorded since the last call, in order.
     pub fn take_notes(&self) -> Vec<Noted<P::Note>> {
         std::mem::take(&mut self.shared.state().notes)
     }
 
-    /// Begins a fault. The error names what has no meaning here, or why it makes no sense.
+    /// Starts a fault. Returns an error if this host does not support the fault, or if the fault is
+    /// invalid.
     pub fn inject(&self, fault: &Fault) -> Result<FaultId, String> {
         self.shared.inject(fault)
     }
@@ -305,37 +311,39 @@ impl<P: Process> Cluster<P> {
         self.shared.lift(fault)
     }
 
-    /// Why a node stopped itself, while it is down for that.
+    /// Returns the reason why a node halted, provided that the node is still down as a result.
     pub fn halted(&self, node: NodeId) -> Option<String> {
         self.shared.state().machine(node).halted.clone()
     }
 
-    /// Starts a node anew that has stopped itself.
+    /// Restarts a node that has halted.
     pub fn restart(&self, node: NodeId) {
         self.shared.restart(node);
     }
 
-    /// Switches on whoever other nodes have switched off.
+    /// Powers on every node that another node has powered off.
     pub fn switch_on(&self) {
         self.shared.switch_on(|_| true);
     }
 
-    /// Shows a node's program (`None`: it is down) and its disk.
+    /// Calls `look` with a node's process, which is `None` if the node is down, and its disk.
     pub fn look<T>(&self, node: NodeId, look: impl FnOnce(Option<&mut P>, &mut SimDisk) -> T) -> T {
         let mut state = self.shared.state();
         let machine = state.machine(node);
         look(machine.process.as_mut(), &mut machine.disk)
     }
 
-    /// How many things have happened (handlers, sends, answers, deaths), and a number that differs when any of them does.
+    /// Returns the number of events so far (handler calls, sends, responses and crashes), and a
+    /// hash of those events.
     pub fn fingerprint(&self) -> (u64, u64) {
         let state = self.shared.state();
         (state.events, state.fingerprint)
     }
 }
 
-/// Runs `task` in a runtime of madsim's, on a thread of its own: the order of hash maps, madsim's included, differs at a
-/// second run in one thread. `seed` is for madsim's dice. The error is what a panic said.
+/// Runs `task` in a madsim runtime on a new thread. A new thread is needed because the iteration
+/// order of hash maps, including madsim's own, differs in a second run on the same thread. `seed`
+/// seeds madsim's own randomness. If the task panics, the panic message is returned as the error.
 pub fn on_fresh_thread<T, F>(
     seed: u64,
     task: impl FnOnce() -> F + Send + 'static,
@@ -346,7 +354,7 @@ where
 {
     let run = move || {
         let mut config = madsim::Config::default();
-        // The wire knows how long messages take.
+        // `Wire` models message delays, so madsim's own latency is disabled.
         let nanosecond = std::time::Duration::from_nanos(1);
         config.net.send_latency = std::time::Duration::ZERO..nanosecond;
         let runtime = Runtime::with_seed_and_config(seed, config);

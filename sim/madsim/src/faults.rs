@@ -1,4 +1,5 @@
-//! Faults, mapped to what this host can do: madsim's own kill, restart and pause; the wire; disks and clocks.
+//! Maps faults to this host's mechanisms: madsim's kill, restart and pause operations, and the
+//! simulated network, disks and clocks.
 
 use std::sync::Arc;
 
@@ -6,13 +7,14 @@ use seedbed_sim::{Fault, FaultId, Instant, NodeId, Outcome, Power, Process, Reas
 
 use crate::cluster::{Shared, State};
 
-/// A fault that holds.
+/// An active fault.
 pub(crate) struct Active {
     pub(crate) id: FaultId,
     pub(crate) fault: Fault,
-    /// For a crash at a disk operation: whether the node got there.
+    /// For a crash at a disk operation, whether the node has reached that operation.
     triggered: bool,
-    /// For a node that another has had switched off: when its power comes back, if it does so by itself.
+    /// `Some` if another node powered this node off. The inner value is the time at which the power
+    /// returns, if it does so automatically.
     switched: Option<Option<Instant>>,
 }
 
@@ -101,7 +103,8 @@ impl<P: Process> Shared<P> {
         Ok(())
     }
 
-    /// A power switch does to a node what another has ordered. The last order to a switch counts, as in the world.
+    /// Carries out another node's request to switch a node's power. As in the main simulator, the
+    /// latest request to a switch takes precedence.
     pub(crate) fn switch_power(self: &Arc<Self>, node: NodeId, power: Power) {
         let back_at = power.back_at(self.time.now());
         let crash = Fault::Crash { node };
@@ -125,7 +128,7 @@ impl<P: Process> Shared<P> {
         }
     }
 
-    /// Gives power back to nodes that others have had switched off.
+    /// Restores power to nodes that other nodes have powered off.
     pub(crate) fn switch_on(self: &Arc<Self>, which: impl Fn(&Active) -> bool) {
         let state = self.state();
         let off = state.faults.iter().filter(|it| it.switched.is_some());
@@ -136,7 +139,7 @@ impl<P: Process> Shared<P> {
         }
     }
 
-    /// A disk operation of its handler has killed a node.
+    /// Crashes a node whose handler has reached a fatal disk operation.
     pub(crate) fn crash_in_handler(self: &Arc<Self>, node: NodeId) {
         let mut state = self.state();
         let kills = |active: &&mut Active| match active.fault {
@@ -154,7 +157,8 @@ impl<P: Process> Shared<P> {
         self.end_life(node);
     }
 
-    /// Ends a node's life now: its tasks are killed, and with them what has not left yet.
+    /// Ends a node's current incarnation by killing its tasks, which also discards its pending
+    /// actions.
     pub(crate) fn end_life(self: &Arc<Self>, node: NodeId) {
         let now = self.time.now();
         let mut state = self.state();
@@ -184,7 +188,7 @@ impl<P: Process> Shared<P> {
         }
     }
 
-    /// Begins a node's next life.
+    /// Starts a node's next incarnation.
     pub(crate) fn restart(self: &Arc<Self>, node: NodeId) {
         let mut state = self.state();
         let machine = state.machine(node);
@@ -201,7 +205,8 @@ impl<P: Process> Shared<P> {
 }
 
 impl<P: Process> State<P> {
-    /// Arms a disk for the crashes at a disk operation that have not come true, the soonest one.
+    /// Arms a node's disk with the earliest disk-operation crash fault that has not been triggered
+    /// yet.
     fn rearm(&mut self, node: NodeId) {
         let armed = self.faults.iter().filter_map(|active| match active.fault {
             Fault::CrashAtDiskOperation {
@@ -216,7 +221,7 @@ impl<P: Process> State<P> {
         }
     }
 
-    /// Sets a node's clocks to what its own error and all faults together make of them.
+    /// Sets a node's clocks to the combined effect of its own clock error and all active faults.
     fn set_clock(&mut self, node: NodeId, now: Instant) {
         let (mut ppm, mut offset) = (0_i32, 0_i64);
         for active in &self.faults {
@@ -240,12 +245,12 @@ impl<P: Process> State<P> {
         machine
             .clock
             .set_offset(own.offset_nanos.saturating_add(offset));
-        // Timers run on the drifting clock: it may wait too long now.
+        // Timers follow the drifting clock, so wake the node in case it would now sleep too long.
         machine.bell.notify_one();
     }
 }
 
-/// Whether this host can do it, and whether it makes sense.
+/// Checks that a fault is valid and that this host supports it.
 #[allow(
     unreachable_patterns,
     reason = "a fault that is new to the world must not break this host"
@@ -268,7 +273,7 @@ fn check(fault: &Fault, node_count: usize) -> Result<(), String> {
         Fault::PartitionShape { .. } => {
             Err("a shape must be resolved before it can partition nodes".to_owned())
         }
-        // The wire has the world's own links.
+        // `Wire` uses the main simulator's link model, so it supports all link faults.
         links if links.touches_links() => Ok(()),
         other => Err(format!("madsim does not support \"{}\"", other.name())),
     }

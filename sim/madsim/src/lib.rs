@@ -1,40 +1,46 @@
-//! The second host: the same processes as tasks of [madsim](https://docs.rs/madsim), an independent simulator of async
-//! Rust.
+//! The second host, which runs the same processes as tasks in [madsim](https://docs.rs/madsim), an
+//! independent simulator for async Rust.
 //!
-//! A mistake in the world would be found by nothing that runs in the world. So the same nodes run here too, under a
-//! scheduler that shares no line of code with it, and the scenarios of the catalog must come to the same verdicts.
-//! Nothing of a process changes: a [`Context`](seedbed_sim::Context) can be lent by anybody.
+//! A test that runs in Seedbed's own simulator (the *world*) cannot find a bug in that simulator.
+//! The same nodes therefore also run here, under a scheduler that shares no code with the world,
+//! and the scenarios in the catalog must reach the same verdicts. Processes need no changes,
+//! because any host can supply a [`Context`](seedbed_sim::Context).
 //!
 //! ```text
 //!   supervisor ──► ask · inject · lift ──┐                         one madsim node for each node:
 //!        ▲                               ▼                           receive  a message from the socket ──► inbox
 //!        │   answers              machine: memory, disk,             life     inbox, timers, syncs ──► handler ──► orders,
-//!        └───────────────────────── clock, inbox, timers  ◄────────────────        each at the instant of its stamp
+//!        └───────────────────────── clock, inbox, timers  ◄────────────────        each at its stamped time
 //!                                        │ send
 //!                                        ▼
-//!                                  wire: delay, loss, order, cuts ──► sleep ──► socket ──► the receiver's
+//!                                  wire: delay, loss, order, cuts ──► sleep ──► socket ──► the receiver's socket
 //! ```
 //!
-//! What is madsim's: tasks and the (random) order in which they run, timers, sockets, and the killing, restarting and
-//! pausing of a node's tasks. An order that has not left when its task is killed never leaves; nothing else is needed to
-//! unsend it. What is carried here, because madsim has one latency for all links, rounds waits up to a millisecond and
-//! keeps what was never synced:
+//! madsim provides tasks, random task scheduling, timers and sockets, and can kill, restart and
+//! pause a node's tasks. An action that is still pending when its task is killed is never carried
+//! out, so it needs no explicit cancellation. However, madsim has a single latency for all links,
+//! rounds each wait up to one millisecond, and keeps unsynced data. This crate therefore provides
+//! the following itself:
 //!
-//! - **Links** (`wire`): what a link and its faults do to a message is said by [`LinkModel`](seedbed_sim::LinkModel), as
-//!   in the world; order, cuts that lose or hold, and getting it there by sleeping are the wire's. Draws are made by how
-//!   many-th message on its link it is, so the same seed gives other delays here than in the world, of the same
-//!   distributions.
-//! - **Disks**: [`SimDisk`](seedbed_sim::SimDisk), driven by madsim's time; a crash loses what was not synced.
-//! - **Power switches**: a crash that holds until the power is back, as in the world.
-//! - **Clocks**: [`NodeClock`](seedbed_sim::NodeClock), with offset and drift.
+//! - **Links** (`wire`). As in the world, [`LinkModel`](seedbed_sim::LinkModel) determines how a
+//!   link and its faults affect a message. The wire implements ordering, cuts that drop or hold
+//!   messages, and delays. Random samples are keyed by a message's sequence number on its link, so
+//!   the same seed gives different delays here than in the world, from the same distributions.
+//! - **Disks** are [`SimDisk`](seedbed_sim::SimDisk), driven by madsim's time. A crash loses
+//!   unsynced data.
+//! - **Power switches** cause a crash that lasts until the power is restored, as in the world.
+//! - **Clocks** are [`NodeClock`](seedbed_sim::NodeClock), with offset and drift.
 //!
-//! Three facts shape it. `select!` over a socket and a timer loses messages, and a socket waits a millisecond before it
-//! gives a message out, so a task for each message does nothing but take it out of the socket. The order of a hash map differs at a second run in one thread, so every run has a fresh thread
-//! ([`on_fresh_thread`]). A message takes at least [`TRAVEL_MIN`], whatever its link says, because madsim's sockets wait a
-//! millisecond on either side; a restart takes a millisecond, for binding one.
+//! Three properties of madsim shape the design. First, `select!` over a socket and a timer loses
+//! messages, and a socket waits a millisecond before yielding a message, so each message has a
+//! dedicated task that only receives it. Second, hash map order differs in a second run on the same
+//! thread, so every run uses a fresh thread ([`on_fresh_thread`]). Third, sockets wait a
+//! millisecond at each end, so a message takes at least [`TRAVEL_MIN`] regardless of its link, and
+//! a restart takes a millisecond to bind a socket.
 //!
-//! What it can't do: step, fork, go back, trace, or decide the fate of single messages. Faults that have no meaning here
-//! are [refused by name](Cluster::inject).
+//! This host does not support stepping, forking, rewinding, tracing, or controlling what happens to
+//! individual messages. Faults that it does not support are [rejected with an error that names
+//! them](Cluster::inject).
 
 #[cfg(not(madsim))]
 compile_error!("build this crate with `cargo madsim`: it needs `--cfg madsim` everywhere");

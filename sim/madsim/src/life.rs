@@ -1,4 +1,4 @@
-//! One life of a node, as a task: from its boot to the crash that drops it.
+//! The task that runs one incarnation of a node, from its boot until the crash that drops it.
 
 use std::future::pending;
 use std::pin::pin;
@@ -11,7 +11,7 @@ use seedbed_sim::{Action, Datum, Instant, NodeId, Outcome, Process, Reason, Span
 use crate::cluster::{Shared, State};
 use crate::machine::{Call, Item, Next};
 
-/// A life. It never returns: its task is killed.
+/// Runs one incarnation of a node. This never returns, and ends only when its task is killed.
 pub(crate) async fn live<P: Process>(shared: Arc<Shared<P>>, node: NodeId) {
     let life = shared.state().machine(node).life;
     let endpoint = Endpoint::bind(Shared::<P>::address(node, life)).await;
@@ -40,7 +40,8 @@ pub(crate) async fn live<P: Process>(shared: Arc<Shared<P>>, node: NodeId) {
     }
 }
 
-/// Runs a handler, and gives its orders at their instants.
+/// Runs a handler, and carries out each action that it requested at the time stamped on that
+/// action.
 async fn handle<P: Process>(shared: &Arc<Shared<P>>, node: NodeId, call: Call<P>) {
     let begun = shared.time.now();
     let handled = {
@@ -57,7 +58,8 @@ async fn handle<P: Process>(shared: &Arc<Shared<P>>, node: NodeId, call: Call<P>
         {
             break;
         }
-        // If the node's tasks are killed while this one sleeps, what is left was never ordered.
+        // If the node's tasks are killed during this sleep, the remaining actions are never carried
+        // out.
         shared.time.sleep_until(begun + stamp.elapsed).await;
         obey(shared, node, order.action);
     }
@@ -72,13 +74,14 @@ async fn handle<P: Process>(shared: &Arc<Shared<P>>, node: NodeId, call: Call<P>
         shared.state().machine(node).halted = Some(halt.to_string());
         pending::<()>().await;
     }
-    // Nothing waits for a handler that takes no time: what comes at one instant is handled one after the other.
+    // Nothing queues behind a handler that takes no time. Events that arrive at the same instant
+    // are handled in turn.
     if handled.took > Span::ZERO {
         turn_away(shared, node, ended);
     }
 }
 
-/// Turns away what has come while a handler ran and does not fit into the inbox.
+/// Rejects the items that arrived while a handler was running and do not fit in the inbox.
 fn turn_away<P: Process>(shared: &Shared<P>, node: NodeId, ended: Instant) {
     let mut state = shared.state();
     let State { machines, wire, .. } = &mut *state;

@@ -1,4 +1,4 @@
-//! One node: its program, and everything that is lent to it.
+//! A single node, with its process and all the resources that the process borrows.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,24 +13,24 @@ use tokio::sync::Notify;
 
 use crate::wire::{Packet, Ripe, Wire};
 
-/// What waits at a node.
+/// An item in a node's inbox.
 pub(crate) enum Item<P: Process> {
     Packet(Packet<P>),
-    /// A message of the node to itself.
+    /// A message from the node to itself.
     Own(P::Message),
     Request(RequestId, P::Request),
     Synced(SyncTicket),
 }
 
-/// The order of what arrives at one instant.
+/// The tie-breaker for items that arrive at the same instant.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Rank {
     Other(u64),
-    /// By the number of its flight.
+    /// A packet, ordered by the number assigned to it when it was sent.
     Packet(u64),
 }
 
-/// What a handler is called for.
+/// The event that a handler is called for.
 pub(crate) enum Call<P: Process> {
     Boot,
     Message(NodeId, P::Message),
@@ -39,46 +39,47 @@ pub(crate) enum Call<P: Process> {
     Synced(SyncTicket),
 }
 
-/// What a node does next.
+/// A node's next action.
 pub(crate) enum Next<P: Process> {
     Handle(Call<P>),
-    /// Nothing before this instant.
+    /// The node has nothing to do until this instant.
     Wait(Instant),
 }
 
-/// What came of a handler.
+/// The result of running a handler.
 pub(crate) struct Handled<P: Process> {
     pub(crate) orders: Vec<Order<P>>,
     pub(crate) took: Span,
     pub(crate) result: Result<(), Halt>,
-    /// The disk operation that killed the node.
+    /// The disk operation at which the node crashed, if any.
     pub(crate) killed_at: Option<u32>,
 }
 
 pub(crate) struct Machine<P: Process> {
     pub(crate) spec: NodeSpec<P>,
-    /// Where its tasks run.
+    /// The madsim node that runs this node's tasks.
     pub(crate) tasks: Option<TaskNode>,
-    /// The socket of its present life.
+    /// The socket of the current incarnation.
     pub(crate) endpoint: Option<Endpoint>,
-    /// How many lives it has had, counting this one.
+    /// The number of the current incarnation.
     pub(crate) life: u16,
-    /// `None` while it is down.
+    /// The process, or `None` while the node is down.
     pub(crate) process: Option<P>,
     pub(crate) disk: SimDisk,
     pub(crate) clock: NodeClock,
     random: Stream,
     timer_count: u64,
     pub(crate) timers: BTreeMap<TimerHandle, P::Timer>,
-    /// By arrival; messages that arrive at one instant by the order in which they were sent, after everything else.
+    /// The waiting items, in order of arrival. Messages that arrive at the same instant come after
+    /// all other items, in the order in which they were sent.
     pub(crate) inbox: BTreeMap<(Instant, Rank), Item<P>>,
     arrivals: u64,
     pub(crate) open: Vec<RequestId>,
-    /// Why it stopped itself, if it did.
+    /// The reason why the node halted, if it did.
     pub(crate) halted: Option<String>,
     pub(crate) crash_faults: u32,
     pub(crate) pause_faults: u32,
-    /// Tells the life that something has come.
+    /// Wakes the node's task when an item arrives.
     pub(crate) bell: Arc<Notify>,
 }
 
@@ -105,21 +106,21 @@ impl<P: Process> Machine<P> {
         }
     }
 
-    /// Something has come that is to be handled at `at`, or will be.
+    /// Adds an item to the inbox, to be handled at `at`.
     pub(crate) fn put(&mut self, at: Instant, item: Item<P>) {
         self.arrivals += 1;
         self.inbox.insert((at, Rank::Other(self.arrivals)), item);
         self.bell.notify_one();
     }
 
-    /// A message has come that is to be handled at `at`.
+    /// Adds a message to the inbox, to be handled at `at`.
     pub(crate) fn put_packet(&mut self, (at, flight): (Instant, u64), packet: Packet<P>) {
         let rank = Rank::Packet(flight);
         self.inbox.insert((at, rank), Item::Packet(packet));
         self.bell.notify_one();
     }
 
-    /// What comes next, by instants: an arrival or a timer.
+    /// Returns the node's next action, based on the earliest arrival or timer.
     pub(crate) fn next(&mut self, node: NodeId, now: Instant, wire: &mut Wire<P>) -> Next<P> {
         loop {
             let timer = self.timers.keys().next().copied();
@@ -150,8 +151,8 @@ impl<P: Process> Machine<P> {
         }
     }
 
-    /// Turns away what has come before `ended`, while the node was busy, and does not fit into the inbox. Returns the
-    /// requests among it.
+    /// Drops the items that arrived while the node was busy (before `ended`) and that do not fit in
+    /// the inbox. Returns the IDs of the dropped requests.
     pub(crate) fn shed(&mut self, ended: Instant, wire: &mut Wire<P>) -> Vec<RequestId> {
         let capacity = self.spec.inbox_capacity as usize;
         let ripe = self.inbox.range(..(ended, Rank::Other(0)));
@@ -168,7 +169,7 @@ impl<P: Process> Machine<P> {
         refused
     }
 
-    /// Runs one handler, which begins at `now`.
+    /// Runs one handler, starting at `now`.
     pub(crate) fn handle(&mut self, node: NodeId, now: Instant, call: Call<P>) -> Handled<P> {
         self.disk.begin_handler(now + self.spec.service_time);
         let mut orders = Vec::new();
@@ -207,7 +208,8 @@ impl<P: Process> Machine<P> {
         }
     }
 
-    /// Forgets everything that does not outlive a crash, but for what the disk keeps. Returns the requests that were open.
+    /// Discards all state that does not survive a crash, leaving only what the disk retains.
+    /// Returns the requests that were open.
     pub(crate) fn end_life(&mut self, now: Instant) -> Vec<RequestId> {
         self.process = None;
         self.endpoint = None;
@@ -217,17 +219,18 @@ impl<P: Process> Machine<P> {
         std::mem::take(&mut self.open)
     }
 
-    /// A request is answered.
+    /// Marks a request as answered.
     ///
     /// # Panics
-    /// When it is not open: a process has answered it twice, or has made it up.
+    /// Panics if the request is not open, which means that a process has answered it twice or used
+    /// an ID that was never issued.
     pub(crate) fn close(&mut self, node: NodeId, id: RequestId) {
         let index = self.open.iter().position(|open| *open == id);
         let index = index.unwrap_or_else(|| panic!("{node} answers {id}, which is not open there"));
         self.open.swap_remove(index);
     }
 
-    /// What a request comes to that can't be handed to the node.
+    /// Returns the outcome of a request that cannot be delivered to the node.
     pub(crate) fn refusal<R>() -> Outcome<R> {
         Outcome::Fail(Reason::Unavailable)
     }

@@ -1,4 +1,4 @@
-//! A scenario on this host, from its beginning to its report.
+//! Runs a scenario on this host, from start to report.
 
 use seedbed_scenarios::file::model::Scenario;
 use seedbed_scenarios::report::Report;
@@ -7,13 +7,14 @@ use seedbed_sim::{Fault, FaultId, Instant, NodeId, RequestId, Seed, Span};
 
 use crate::{Cluster, ClusterSpec, on_fresh_thread};
 
-/// How often it is looked whether replication has come to rest.
+/// The interval between checks of whether replication has settled.
 const LOOK: Span = Span::from_millis(10);
 
-/// Runs `scenario` from `seed`. `name` is its name in the catalog, or its file. The error says what this host can't do,
-/// or what a panic said.
+/// Runs `scenario` with `seed`. `name` is its name in the catalog, or its file name. The error is
+/// either a description of a feature that this host does not support, or a panic message.
 ///
-/// The report's digest is that of what this host counts; it can't be compared with the world's.
+/// The report's digest covers the events that this host records, so it is not comparable with the
+/// main simulator's digest.
 pub fn run(name: &str, scenario: Scenario, seed: Seed) -> Result<Report, String> {
     stage(name, scenario, seed, Madsim)?
 }
@@ -28,7 +29,7 @@ impl Host for Madsim {
     }
 }
 
-/// What a play asks of a cluster.
+/// The adapter through which a running scenario controls a cluster.
 struct Supervisor<'a, P: Hosted>(&'a Cluster<P>);
 
 impl<P: Hosted> Stage for Supervisor<'_, P> {

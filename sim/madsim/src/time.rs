@@ -1,4 +1,5 @@
-//! Virtual time: madsim's, counted in the kernel's instants from when all nodes have their sockets.
+//! Virtual time, which is madsim's time expressed as simulator instants, starting when all nodes
+//! have bound their sockets.
 
 use std::future::pending;
 use std::pin::pin;
@@ -8,14 +9,14 @@ use std::time::Duration;
 use madsim::time::TimeHandle;
 use seedbed_sim::Instant;
 
-/// The time of one run.
+/// The clock of one run.
 pub(crate) struct Time {
     handle: TimeHandle,
     origin: OnceLock<Duration>,
 }
 
 impl Time {
-    /// Must be called within madsim's runtime.
+    /// Creates the clock. Must be called within madsim's runtime.
     pub(crate) fn new() -> Self {
         Self {
             handle: TimeHandle::current(),
@@ -23,7 +24,7 @@ impl Time {
         }
     }
 
-    /// From here on it counts.
+    /// Makes the current moment the origin of virtual time.
     pub(crate) fn begin(&self) {
         self.origin.get_or_init(|| self.handle.elapsed());
     }
@@ -33,8 +34,9 @@ impl Time {
         Instant::from_nanos(u64::try_from(passed.as_nanos()).unwrap_or(u64::MAX))
     }
 
-    /// Waits for an instant, which may have passed. madsim's own sleep takes a millisecond at least; one whose deadline
-    /// is set afterwards does not.
+    /// Sleeps until `at`, which may be in the past. madsim's own sleep takes at least a
+    /// millisecond, so this method avoids that minimum by resetting the deadline after creating the
+    /// sleep.
     pub(crate) async fn sleep_until(&self, at: Instant) {
         if at == Instant::NEVER {
             return pending().await;

@@ -1,9 +1,11 @@
-//! What lies between nodes: delays, loss, order and cuts, kept by sleeping.
+//! The network between nodes, which uses sleeping tasks to implement delays, loss, ordering and
+//! link cuts.
 //!
-//! A message is drawn its fate when it leaves: how long it travels, and when it is due at its receiver. A task of the
-//! wire sleeps until shortly before, then sends it through madsim's sockets; the receiver's inbox keeps it until it is
-//! due, so that neither the sockets' own delays nor the scheduler's dice show. Meanwhile it is a *flight*, and what a cut
-//! does to messages on their way it does to flights.
+//! When a message is sent, random sampling determines what happens to it, including its travel time
+//! and when it is due at its receiver. A network task sleeps until shortly before that time, and
+//! then sends the message through madsim's sockets. The receiver's inbox holds the message until it
+//! is due, which hides both the sockets' own delays and the scheduler's randomness. A message in
+//! transit is called a *flight*, and link cuts act on flights.
 
 use std::collections::BTreeMap;
 
@@ -11,49 +13,52 @@ use seedbed_sim::{
     Fault, InFlight, Instant, LinkKind, LinkModel, NetworkSpec, NodeId, Process, Seed, Span,
 };
 
-/// The least that a message takes: a millisecond in each of the two sockets, and room for the scheduler.
+/// The minimum travel time of a message. It allows a millisecond in each of the two sockets, plus
+/// slack for the scheduler.
 pub const TRAVEL_MIN: Span = Span::from_micros(2_500);
 
-/// How long a message waits for one that was sent before it on the same connection, and is not in the inbox yet.
+/// The time that a message waits for an earlier message on the same connection that has not reached
+/// the inbox yet.
 const RETRY: Span = Span::from_micros(100);
 
-/// A message, as it goes through the sockets.
+/// A message in the form in which it passes through the sockets.
 pub(crate) struct Packet<P: Process> {
     pub(crate) flight: u64,
     pub(crate) from: NodeId,
     pub(crate) to: NodeId,
     pub(crate) message: P::Message,
-    /// When it is due, unless a cut changes that.
+    /// The time at which the message is due, unless a cut delays it.
     pub(crate) due: Instant,
-    /// The life of its receiver that the connection leads to; `None` for a datagram.
+    /// The incarnation of the receiver at the other end of the connection, or `None` for a
+    /// datagram.
     pub(crate) life: Option<u16>,
 }
 
-/// What becomes of a message that is due.
+/// The outcome for a message that is due.
 pub(crate) enum Ripe<P: Process> {
     Deliver(NodeId, P::Message),
-    /// A cut has made it late.
+    /// A cut has delayed the message until the given instant.
     Later(Instant, Packet<P>),
-    /// It was lost, or a cut holds it.
+    /// The message was lost, or is being held by a cut.
     Gone,
 }
 
-/// What the wire knows of a message on its way.
+/// The network's record of a message in transit.
 struct Flight {
     from: NodeId,
     to: NodeId,
     due: Instant,
     travels: Span,
     is_held: bool,
-    /// The lives that a connection joins; `None` for a datagram.
+    /// The incarnations at the two ends of the connection, or `None` for a datagram.
     joins: Option<(u16, u16)>,
 }
 
-/// One direction between two nodes.
+/// One direction of the link between two nodes.
 struct Link {
-    /// Nothing on the connection arrives before this.
+    /// The earliest time at which the next message on the connection may arrive.
     not_before: Instant,
-    /// The lives that the connection joins.
+    /// The incarnations at the two ends of the connection.
     joins: (u16, u16),
 }
 
@@ -62,7 +67,7 @@ pub(crate) struct Wire<P: Process> {
     links: BTreeMap<(NodeId, NodeId), Link>,
     flights: BTreeMap<u64, Flight>,
     flight_count: u64,
-    /// Messages that were due and that a cut holds.
+    /// The messages that became due while held by a cut.
     held: Vec<Packet<P>>,
 }
 
@@ -77,8 +82,8 @@ impl<P: Process> Wire<P> {
         }
     }
 
-    /// A message leaves now, from one life to another; what goes on its way of it: nothing when it is lost, itself, or
-    /// itself and a copy.
+    /// Sends a message from one incarnation to another. Returns the resulting packets: none if the
+    /// message is lost, one normally, and two if it is duplicated.
     pub(crate) fn leave(
         &mut self,
         (from, to): (NodeId, NodeId),
@@ -125,7 +130,7 @@ impl<P: Process> Wire<P> {
         packets
     }
 
-    /// A message that a receiver has in its inbox is due.
+    /// Determines the outcome for a message in a receiver's inbox that has become due.
     pub(crate) fn ripen(&mut self, packet: Packet<P>, now: Instant) -> Ripe<P> {
         let Some(flight) = self.flights.get(&packet.flight) else {
             return Ripe::Gone;
@@ -137,8 +142,8 @@ impl<P: Process> Wire<P> {
         if flight.due > now {
             return Ripe::Later(flight.due, packet);
         }
-        // The scheduler rolls dice: a task that was spawned earlier may come later to the inbox. On a connection,
-        // whoever was sent earlier goes first.
+        // Scheduling is random, so a task that was spawned earlier may reach the inbox later. On a
+        // connection, the message that was sent first must be delivered first.
         let goes_first = |earlier: &Flight| {
             let connection = (earlier.from, earlier.to, earlier.joins);
             flight.joins.is_some() && connection == (flight.from, flight.to, flight.joins)
@@ -151,22 +156,23 @@ impl<P: Process> Wire<P> {
         Ripe::Deliver(packet.from, packet.message)
     }
 
-    /// A message will not be delivered.
+    /// Forgets a message that will not be delivered.
     pub(crate) fn forget(&mut self, packet: &Packet<P>) {
         self.flights.remove(&packet.flight);
     }
 
-    /// A node has died, and with it the connections to it.
+    /// Drops the messages on all connections to a node that has crashed.
     pub(crate) fn reset(&mut self, node: NodeId) {
         self.flights
             .retain(|_, flight| flight.to != node || flight.joins.is_none());
         self.forget_what_is_gone();
     }
 
-    /// A cut falls: messages on their way are lost or held, as it says.
+    /// Applies a new cut, which either drops or holds the messages in transit.
     pub(crate) fn cut(&mut self, fault: &Fault, now: Instant) {
         self.flights.retain(|_, flight| {
-            // What was due already has arrived, though its receiver may not have looked yet.
+            // A message that was already due has arrived, even if its receiver has not processed it
+            // yet.
             if !flight.is_held && flight.due <= now {
                 return true;
             }
@@ -188,11 +194,12 @@ impl<P: Process> Wire<P> {
             .retain(|packet| flights.contains_key(&packet.flight));
     }
 
-    /// A cut was lifted: what nothing holds any more travels on, in the order in which it was sent. Returns what had been
-    /// due, with the instants at which it is due now.
+    /// Handles the end of a link cut by releasing the messages that are no longer held, in the
+    /// order in which they were sent. Returns those that had already become due, with their new due
+    /// times.
     pub(crate) fn release(&mut self, now: Instant, faults: &[Fault]) -> Vec<(Instant, Packet<P>)> {
         let cut_of = |flight: &Flight| LinkModel::cut(flight.from, flight.to, faults);
-        // What one cut held, another that still falls may lose.
+        // A message that one cut held may be dropped by another cut that is still active.
         self.flights
             .retain(|_, flight| !flight.is_held || cut_of(flight) != Some(InFlight::Lost));
         self.forget_what_is_gone();
@@ -214,8 +221,9 @@ impl<P: Process> Wire<P> {
 }
 
 impl Link {
-    /// When a message is due that could be there at `due`: on a connection not before what was sent earlier on it. A
-    /// connection ends with either life.
+    /// Returns the due time of a message whose earliest possible arrival is `due`. On a connection,
+    /// a message cannot overtake earlier ones. A connection ends when the incarnation at either end
+    /// does.
     fn in_order(&mut self, joins: Option<(u16, u16)>, due: Instant) -> Instant {
         let Some(joins) = joins else {
             return due;

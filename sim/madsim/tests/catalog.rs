@@ -1,4 +1,4 @@
-//! The scenarios of the catalog come to the same verdicts on both hosts.
+//! Checks that the scenarios in the catalog reach the same verdicts on both hosts.
 #![cfg(madsim)]
 
 use std::panic::resume_unwind;
@@ -10,11 +10,13 @@ use seedbed_scenarios::report::Report;
 use seedbed_scenarios::session::{Keep, open};
 use seedbed_sim::{Instant, Kind, MessageFate, MessageName, NodeId, ScheduledMessage, Seed};
 
-/// What shows only if a message comes within a few milliseconds, which this host can't promise: it must show at one of three seeds at
-/// least. The others take turns with these seeds.
+/// Scenarios whose expected result occurs only if a message arrives within a few milliseconds,
+/// which this host cannot guarantee. The result must occur for at least one of three seeds. All
+/// other scenarios run with just one of these seeds, chosen in rotation.
 const BY_CHANCE: &[&str] = &["chain/slow-clock"];
 
-/// What this host says of a fault that it has nothing for. Without it a scenario is another one.
+/// The error text for a fault that this host does not support. A run without that fault would not
+/// test the same scenario.
 const REFUSED: &str = "madsim does not support";
 
 fn in_the_world(name: &str, seed: Seed) -> Report {
@@ -27,8 +29,9 @@ fn on_madsim(name: &str, seed: Seed) -> Report {
     run(name, scenario, seed).unwrap_or_else(|why| panic!("{name}, seed {seed}: {why}"))
 }
 
-/// What a report says of the checks that its scenario expects something of. Liveness is asked for on a fork, and this host
-/// can't fork; what is expected in numbers hangs on times and on replicas that this host can't look into.
+/// Returns a report's results for the checks that its scenario has expectations about. Liveness is
+/// excluded because it is checked on a fork, and this host cannot fork. Numeric bounds are excluded
+/// because they depend on timing and on replica internals that this host cannot inspect.
 fn expected(report: &Report) -> Vec<(String, Option<bool>)> {
     let scenario = catalog::load(&report.scenario).expect("it is in the catalog");
     let bounds: Vec<String> = scenario.bounds.iter().map(ToString::to_string).collect();
@@ -39,7 +42,7 @@ fn expected(report: &Report) -> Vec<(String, Option<bool>)> {
         .collect()
 }
 
-/// A family of protocols that has nothing but what all must have.
+/// Runs a minimal protocol family, which implements only the required features.
 #[test]
 fn the_least_that_a_family_can_be_runs_here_too() {
     let text = include_str!("../../../scenarios/src/families/echo/echo.toml");
@@ -53,7 +56,7 @@ fn the_least_that_a_family_can_be_runs_here_too() {
 
 #[test]
 fn the_catalogs_scenarios_come_to_the_same_verdicts_as_in_the_world() {
-    // Two at a time: each host is one thread.
+    // Each host is single-threaded, so run two scenarios at a time.
     std::thread::scope(|scope| {
         let halves = [0, 1].map(|first| scope.spawn(move || compare_every_second(first)));
         for half in halves {
@@ -62,7 +65,7 @@ fn the_catalogs_scenarios_come_to_the_same_verdicts_as_in_the_world() {
     });
 }
 
-/// Compares every second scenario of the catalog, from this one on.
+/// Compares every second scenario in the catalog, starting at index `first`.
 fn compare_every_second(first: usize) {
     let mut differences = Vec::new();
     let scenarios = catalog::CATALOG.iter().zip((1..=3).cycle());

@@ -1,4 +1,4 @@
-//! Each rule of this host, forced with the process that forces the world's.
+//! Tests each rule of this host, using the same test process as the main simulator's tests.
 #![cfg(madsim)]
 
 use seedbed_madsim::{Answer, Cluster, ClusterSpec, on_fresh_thread};
@@ -17,7 +17,8 @@ fn ms(millis: u64) -> Instant {
     Instant::from_millis(millis)
 }
 
-/// madsim's clock is a little late, by 50 to 100 ns for each task that it runs.
+/// Returns whether `at` is approximately `millis`. madsim's clock runs slightly late, by 50 to 100
+/// ns for each task that it runs.
 fn is_at(at: Instant, millis: u64) -> bool {
     at >= ms(millis) && at.since(ms(millis)) < Span::from_micros(20)
 }
@@ -52,7 +53,7 @@ fn link(direction: Direction) -> LinkTarget {
     }
 }
 
-/// What a test has heard.
+/// The notes and responses that a test has observed.
 #[derive(Default)]
 struct Ear {
     notes: Vec<(Instant, NodeId, Heard)>,
@@ -82,7 +83,7 @@ impl Lab {
     fn lift(&self, fault: FaultId) {
         self.cluster.lift(fault).unwrap();
     }
-    /// The numbers that reached `node`, with their instants.
+    /// Returns the numbers that `node` received, with their arrival times.
     fn told(&self, node: NodeId) -> Vec<(Instant, u32)> {
         let told = |(at, by, note): &(Instant, NodeId, Heard)| match note {
             Heard::Message { number, .. } if *by == node => Some((*at, *number)),
@@ -116,7 +117,7 @@ impl Lab {
     }
 }
 
-/// Two nodes, and a test of them.
+/// Runs `test` on a cluster of two nodes.
 fn in_lab(spec: LinkSpec, test: impl AsyncFnOnce(&mut Lab) + Send + 'static) {
     let run = move || async move {
         let cluster = Cluster::start(ClusterSpec {
@@ -375,7 +376,8 @@ fn delay_is_added_and_loss_takes_its_share() {
             lab.until(50 + round * 10).await;
         }
         lab.until(1_100).await;
-        // Of 400 about 200: five standard deviations are 50.
+        // About 200 of the 400 messages should arrive. The tolerance of 50 is five standard
+        // deviations.
         let arrived = lab.numbers(B).len() - 1;
         assert!((150..250).contains(&arrived), "{arrived}");
     });

@@ -1,14 +1,15 @@
-//! A file's bytes in chunks that forks share until one of them writes.
+//! A file's contents, stored in copy-on-write chunks that forks share.
 //!
-//! Every chunk but the last is full. The first chunk grows by doubling, so that a thousand nodes with a short log
-//! each stay small; later ones are made at their full size. Holes share one chunk of zeros.
+//! Every chunk except the last is full. The first chunk grows by doubling, so that a thousand nodes
+//! with short logs use little memory. Later chunks are allocated at full size. Holes share a single
+//! chunk of zeros.
 
 use std::sync::Arc;
 
-/// The size of a full chunk.
+/// The size of a full chunk, in bytes.
 pub(crate) const CHUNK_BYTES: usize = 4096;
 
-/// The bytes of a file.
+/// The contents of a file.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Chunks {
     chunks: Vec<Arc<Vec<u8>>>,
@@ -16,34 +17,34 @@ pub(crate) struct Chunks {
     revision: u64,
 }
 
-/// What was cut off the end of a [`Chunks`], to be put back by [`Chunks::restore`].
+/// The data removed from the end of a [`Chunks`], which [`Chunks::restore`] can put back.
 #[derive(Clone, Debug)]
 pub(crate) struct Tail {
-    /// The part of the chunk that the cut went through.
+    /// The bytes removed from the chunk that contained the truncation point.
     edge: Vec<u8>,
     chunks: Vec<Arc<Vec<u8>>>,
     len: u64,
 }
 
 impl Tail {
-    /// How many bytes there are.
+    /// Returns the length in bytes.
     pub(crate) fn len(&self) -> u64 {
         self.len
     }
 }
 
 impl Chunks {
-    /// How many bytes there are.
+    /// Returns the length in bytes.
     pub(crate) fn len(&self) -> u64 {
         self.len
     }
 
-    /// How often bytes were overwritten or cut off.
+    /// Returns the number of times that bytes have been overwritten or truncated.
     pub(crate) fn revision(&self) -> u64 {
         self.revision
     }
 
-    /// Adds `bytes` at the end.
+    /// Appends `bytes`.
     #[inline]
     pub(crate) fn append(&mut self, mut bytes: &[u8]) {
         self.len += bytes.len() as u64;
@@ -61,7 +62,7 @@ impl Chunks {
         }
     }
 
-    /// Puts `bytes` at `offset`, over what is there.
+    /// Overwrites the existing data at `offset` with `bytes`.
     pub(crate) fn overwrite(&mut self, offset: u64, mut bytes: &[u8]) {
         let end = offset + bytes.len() as u64;
         assert!(end <= self.len, "overwriting to {end} of {}", self.len);
@@ -77,7 +78,7 @@ impl Chunks {
         }
     }
 
-    /// Fills `buffer` from `offset`; returns how many bytes there were.
+    /// Fills `buffer` from `offset`, and returns the number of bytes read.
     pub(crate) fn read(&self, offset: u64, buffer: &mut [u8]) -> usize {
         let (mut index, mut within) = place(offset);
         let mut filled = 0;
@@ -96,7 +97,7 @@ impl Chunks {
         filled
     }
 
-    /// Makes it `len` bytes long by adding zeros.
+    /// Extends the contents to `len` bytes by appending zeros.
     pub(crate) fn extend_with_zeros(&mut self, len: u64) {
         assert!(len >= self.len, "extending {} to {len}", self.len);
         if len == self.len {
@@ -115,7 +116,7 @@ impl Chunks {
         self.append(&zeros[..(len - self.len) as usize]);
     }
 
-    /// Cuts off and returns what is behind the first `len` bytes.
+    /// Removes and returns everything after the first `len` bytes.
     pub(crate) fn cut(&mut self, len: u64) -> Tail {
         assert!(len <= self.len, "cutting {} to {len}", self.len);
         self.revision += 1;
@@ -138,7 +139,7 @@ impl Chunks {
         }
     }
 
-    /// Forgets what is behind the first `len` bytes.
+    /// Discards everything after the first `len` bytes.
     pub(crate) fn truncate(&mut self, len: u64) {
         assert!(len <= self.len, "truncating {} to {len}", self.len);
         self.revision += 1;
@@ -152,7 +153,8 @@ impl Chunks {
         }
     }
 
-    /// Puts back what was cut off here, at the place of the cut.
+    /// Restores a previously removed tail. The contents must currently end where the tail was cut
+    /// off.
     pub(crate) fn restore(&mut self, tail: &Tail) {
         if !tail.edge.is_empty() {
             let (index, _) = place(self.len);
@@ -163,14 +165,14 @@ impl Chunks {
     }
 }
 
-/// Where a byte is: the chunk and the place in it.
+/// Returns the chunk index and the offset within that chunk for a file offset.
 fn place(offset: u64) -> (usize, usize) {
     let size = CHUNK_BYTES as u64;
     let index = usize::try_from(offset / size).unwrap_or(usize::MAX);
     (index, (offset % size) as usize)
 }
 
-/// Makes room for `more` bytes, and never for more than a full chunk.
+/// Reserves space for `more` additional bytes, without exceeding the size of a full chunk.
 #[inline]
 fn reserve(chunk: &mut Vec<u8>, more: usize, at_full_size: bool) {
     let needed = chunk.len() + more;

@@ -1,68 +1,75 @@
-//! What a simulated disk costs and holds.
+//! The configuration of a simulated disk, including its costs and capacity.
 
 use super::images::CrashPolicy;
 use crate::Span;
 
-/// The longest file on a simulated disk: 16 GiB.
+/// The maximum size of a file on a simulated disk, which is 16 GiB.
 pub const FILE_BYTES_MAX: u64 = 16 << 30;
 
-/// What a [`SimDisk`](super::SimDisk) costs and holds. The default resembles an NVMe SSD under an operating system
-/// with a page cache for writes: a write goes to memory and is cheap, a sync waits for the device. Reads are always
-/// charged as coming from the device, since nobody here knows what an operating system would have cached.
+/// The costs, capacity and failure behaviour of a [`SimDisk`](super::SimDisk). The default
+/// resembles an NVMe SSD with an operating system page cache for writes, so writes go to memory and
+/// are cheap, while syncs wait for the device. Reads are always charged as device reads, because
+/// the simulator does not model what an operating system would have cached.
 ///
-/// An operation costs its latency and, for each KiB that it moves, a bit more. Opening, closing, renaming, removing,
-/// truncating and listing cost the write latency; asking for a length and ordering a sync without waiting are free.
+/// An operation costs its latency plus an amount for each KiB transferred. Opening, closing,
+/// renaming, removing, truncating and listing each cost the write latency. Querying a length and
+/// starting an asynchronous sync are free.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct DiskConfig {
-    /// What a read costs, whatever its size. Default: 80 µs.
+    /// The fixed cost of a read. Default: 80 µs.
     pub read_latency: Span,
-    /// What a KiB that is read costs. Default: 300 ns (about 3 GB/s).
+    /// The cost of each KiB read. Default: 300 ns (about 3 GB/s).
     pub read_per_kib: Span,
-    /// What a write to the page cache, or an operation on the directory, costs. Default: 2 µs.
+    /// The fixed cost of a write to the page cache or of a directory operation. Default: 2 µs.
     pub write_latency: Span,
-    /// What a KiB that is written to the page cache costs. Default: 100 ns (about 10 GB/s).
+    /// The cost of each KiB written to the page cache. Default: 100 ns (about 10 GB/s).
     pub write_per_kib: Span,
-    /// What a sync costs once the device gets to it: it does one at a time. Default: 200 µs.
+    /// The fixed cost of a sync once the device starts it. The device performs one sync at a time.
+    /// Default: 200 µs.
     pub sync_latency: Span,
-    /// What a KiB that a sync has to bring to the device costs. Default: 500 ns (about 2 GB/s).
+    /// The cost of each KiB that a sync writes to the device. Default: 500 ns (about 2 GB/s).
     pub sync_per_kib: Span,
-    /// How many bytes of files fit; `None`: as many as you like. Default: `None`.
+    /// The maximum total size of all files in bytes, or `None` for no limit. Default: `None`.
     pub capacity_bytes: Option<u64>,
-    /// When a file has this many bytes that no sync has been begun for, the disk begins one by itself, as an
-    /// operating system does whose memory fills with dirty pages. It keeps the memory of the simulator bounded.
-    /// Default: 64 MiB.
+    /// The threshold for automatic writeback. When a file has this many bytes that no sync covers,
+    /// the disk starts a sync itself, as an operating system does when its memory fills with dirty
+    /// pages. This bounds the simulator's memory use. Default: 64 MiB.
     pub writeback_bytes: u64,
-    /// What a crash leaves of what is not durable. Default: nothing.
+    /// The policy that determines how much non-durable data survives a crash. Default: none
+    /// survives.
     pub crash: CrashPolicy,
-    /// Whether its syncs tell the truth. Default: they do.
+    /// Whether syncs really make data durable. Default: they do.
     pub syncs: Syncs,
-    /// What is read after a sync that failed. Default: what was written.
+    /// The data that reads return after a failed sync. Default: the written data.
     pub failed_sync: FailedSync,
 }
 
-/// Whether a disk's syncs tell the truth.
+/// Whether a disk's syncs really make data durable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Syncs {
-    /// What a sync that succeeded covers survives every crash.
+    /// Data covered by a successful sync survives every crash.
     #[default]
     Honest,
-    /// Syncs take their time and succeed, and make nothing durable: a drive with a volatile cache that ignores flushes.
+    /// Syncs take their usual time and succeed, but make nothing durable. This models a drive with
+    /// a volatile cache that ignores flushes.
     Lying,
 }
 
-/// What programs read after a sync that failed. Never durable is what it covered in either case (Rebello et al., ATC
-/// 2020, table 1).
+/// The data that programs read after a failed sync. In both cases, the data that the sync covered
+/// never becomes durable (Rebello et al., ATC 2020, table 1).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum FailedSync {
-    /// What was written, until a crash: ext4 and XFS, which keep the pages and mark them clean.
+    /// Reads return the written data until a crash. This models ext4 and XFS, which keep the pages
+    /// and mark them as clean.
     #[default]
     StaysVisible,
-    /// What was durable before: Btrfs, which drops them.
+    /// Reads return the previously durable data. This models Btrfs, which drops the pages.
     Reverts,
 }
 
 impl DiskConfig {
-    /// A disk that takes no time: a sync is durable at the instant it is called.
+    /// Returns the configuration of a disk that takes no time, so that a sync completes at the
+    /// instant it is called.
     pub const fn instant() -> Self {
         Self {
             read_latency: Span::ZERO,
@@ -94,7 +101,7 @@ impl Default for DiskConfig {
     }
 }
 
-/// What an operation that moves `bytes` costs.
+/// Returns the cost of an operation that transfers `bytes` bytes.
 #[inline]
 pub(super) fn cost(latency: Span, per_kib: Span, bytes: u64) -> Span {
     let moved = per_kib.as_nanos().saturating_mul(bytes) / 1024;

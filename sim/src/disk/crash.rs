@@ -1,4 +1,4 @@
-//! What a host does with a [`SimDisk`]: handlers, the completion of syncs, and crashes.
+//! The host's interface to a [`SimDisk`], for starting handlers, completing syncs and crashing.
 
 use std::sync::Arc;
 
@@ -10,12 +10,14 @@ use super::sim_disk::{SimDisk, SyncTarget};
 use crate::{Instant, SyncTicket};
 
 impl SimDisk {
-    /// A handler begins, and its body starts to run `at` this instant (its service time is over by then). Its
-    /// operations are counted, and its disk time runs, from here. Panics if `at` is before the end of what the last
-    /// handler did on this disk: a node does one thing at a time.
+    /// Starts a handler whose body begins at the instant `at`, after its service time. The
+    /// handler's operation count and disk time are measured from this point. Panics if `at` is
+    /// before the end of the previous handler's disk activity, because a node does one thing at a
+    /// time.
     ///
-    /// Syncs that had completed by that end are settled here. Those that complete later are not, though they may
-    /// have completed at `at`: the node can still crash during the handler's service time, before they do.
+    /// This finalises the syncs that had completed by the end of the previous handler. Later syncs
+    /// are not finalised even if they complete by `at`, because the node can still crash during the
+    /// service time, before they complete.
     #[inline]
     pub fn begin_handler(&mut self, at: Instant) {
         if self.crashed_at.is_some() {
@@ -31,16 +33,17 @@ impl SimDisk {
         self.spent = Spent::default();
     }
 
-    /// Moves the syncs that were begun with `sync_later` since the last call to the end of `out`, each with the
-    /// instant at which it completes, in the order in which they do. The host owes the node a callback for each,
-    /// unless it crashes before.
+    /// Appends to `out` the syncs that `sync_later` has started since the last call. Each is paired
+    /// with its completion time, and they are listed in order of completion. The host must deliver
+    /// a callback for each unless the node crashes first.
     #[inline]
     pub fn take_pending_syncs(&mut self, out: &mut Vec<(SyncTicket, Instant)>) {
         out.append(&mut self.issued);
     }
 
-    /// Promises that no crash comes before `at`, so that what is needed only to undo it can be forgotten.
-    /// [`begin_handler`](Self::begin_handler) does so by itself, for the end of the handler before.
+    /// Declares that no crash will occur before `at`, so that undo information for earlier crashes
+    /// can be discarded. [`begin_handler`](Self::begin_handler) does this automatically for the end
+    /// of the previous handler.
     #[inline]
     pub fn settle(&mut self, at: Instant) {
         let at = self.crashed_at.map_or(at, |crashed_at| crashed_at.min(at));
@@ -52,7 +55,8 @@ impl SimDisk {
             let (target, covered) = (sync.target, sync.covered);
             self.syncs.pop_front();
             match target {
-                // A file that is gone was removed durably; one that has its place now has younger changes only.
+                // If the file is missing, its removal is already durable. If another file has since
+                // reused the slot, all of that file's changes are newer than this sync.
                 SyncTarget::File(ino) => {
                     if let Some(inode) = &mut self.inodes[ino.0 as usize] {
                         inode.settle(covered);
@@ -70,33 +74,37 @@ impl SimDisk {
         }
     }
 
-    /// The node is to be killed in the `operation`-th disk operation (from 1) of the first handler that gets so far:
-    /// that operation has no effect, and it and all after it fail with [`DiskError::Killed`](super::DiskError).
+    /// Arms the disk to kill the node in the first handler that reaches disk operation number
+    /// `operation`, counting from 1. That operation has no effect, and fails with
+    /// [`DiskError::Killed`](super::DiskError), as do all later operations.
     pub fn arm_crash(&mut self, operation: u32) {
         assert!(operation > 0, "disk operations are counted from 1");
         self.armed = operation;
     }
 
-    /// Takes [`arm_crash`](Self::arm_crash) back, unless it has killed already.
+    /// Cancels [`arm_crash`](Self::arm_crash), unless it has already killed the node.
     pub fn disarm_crash(&mut self) {
         self.armed = 0;
     }
 
-    /// The operation of the running handler that the node was killed in. The host then owes a
-    /// [`crash`](Self::crash) at [`now`](Self::now), and forgets the handler's orders that are stamped with this
-    /// operation or a later one.
+    /// Returns the number of the operation at which the running handler was killed, if any. The
+    /// host must then call [`crash`](Self::crash) at [`now`](Self::now), and discard the handler's
+    /// orders that are stamped with this operation or a later one.
     #[inline]
     pub fn killed_at(&self) -> Option<u32> {
         self.killed
     }
 
-    /// The node crashes `at` this instant, which may be within the last handler's time. What was not durable then
-    /// (changes without a sync, and changes whose sync completes later) is gone, or survives in part, as the
-    /// [policy](super::CrashPolicy) says; what the handler would only have done later never happened. All handles are stale and all syncs forgotten, and the disk is no longer armed.
+    /// Crashes the node at the instant `at`, which may fall within the last handler. A change is
+    /// not durable if it was never synced or if its sync completes after `at`. Such changes are
+    /// lost or partly preserved, according to the [policy](super::CrashPolicy). Anything that the
+    /// handler would have done after `at` never happens. All handles become stale, all pending
+    /// syncs are forgotten, and the disk is disarmed.
     ///
-    /// Of two crashes without a handler between them the earlier one counts: a host that knows already that a
-    /// handler will kill its node may see another crash come first. Panics if `at` is before an instant up to which
-    /// syncs are [settled](Self::settle).
+    /// If there are two crashes with no handler between them, the earlier one takes effect. This is
+    /// needed because a host may learn that a handler will kill its node, and only then encounter
+    /// an earlier crash. Panics if `at` is before the instant up to which syncs have been
+    /// [settled](Self::settle).
     pub fn crash(&mut self, at: Instant) {
         assert!(
             at >= self.floor,
@@ -116,12 +124,14 @@ impl SimDisk {
         self.spent = Spent::default();
     }
 
-    /// Makes the last [`crash`](Self::crash) the end of a process, not of its machine: everything that it wrote survives.
+    /// Turns the last [`crash`](Self::crash) into a process crash rather than a machine crash, so
+    /// that everything written survives.
     pub(crate) fn keep_unsynced_writes(&mut self) {
         self.crash_policy = CrashPolicy::Keep;
     }
 
-    /// Puts an empty disk in the place of this one. Tickets go on counting, and faults go on holding.
+    /// Replaces this disk with an empty one. Ticket numbering continues, and active faults remain
+    /// active.
     pub fn wipe(&mut self) {
         let tickets = self.tickets;
         let (seed, name) = (self.seed, Arc::clone(&self.name));
@@ -132,7 +142,8 @@ impl SimDisk {
         self.tickets = tickets;
     }
 
-    /// Takes back what the crash has taken, once the disk is used again and no earlier crash can come any more.
+    /// Discards the data lost in a crash. This is deferred until the disk is next used, because by
+    /// then an earlier crash is no longer possible.
     #[cold]
     pub(super) fn take_back(&mut self) {
         let Some(at) = self.crashed_at else {
@@ -152,7 +163,8 @@ impl SimDisk {
         *self = images.image(&state);
     }
 
-    /// Settles what was durable when the node crashed, and forgets the crash and the syncs that it cut short.
+    /// Finalises the changes that were durable at the time of the crash, and then clears the
+    /// recorded crash and the syncs that it interrupted.
     pub(super) fn settle_crash(&mut self) -> Instant {
         let at = self.crashed_at.expect("the node has crashed");
         self.settle(at);
@@ -162,7 +174,7 @@ impl SimDisk {
         at
     }
 
-    /// Nothing is open, and files without a name are gone.
+    /// Closes all files and deletes those that have no name.
     pub(super) fn keep_named_files(&mut self) {
         for inode in self.inodes.iter_mut().flatten() {
             (inode.named, inode.handles, inode.kept) = (false, 0, 0);

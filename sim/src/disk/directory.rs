@@ -1,4 +1,5 @@
-//! The directory: names, and an undo log of the changes to them that are not durable yet.
+//! The directory, which holds the file names and an undo log of name changes that are not yet
+//! durable.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -6,28 +7,28 @@ use std::sync::Arc;
 use super::inode::Sequence;
 use crate::Instant;
 
-/// A file by its place in the disk's table.
+/// A file's index in the disk's inode table.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Ino(pub(super) u32);
 
-/// The names as processes see them, and how to get from them to the durable ones.
+/// The names that processes see, with an undo log that leads back to the durable names.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Directory {
     names: BTreeMap<Arc<str>, Ino>,
-    /// The newest change is at the back.
+    /// The changes that are not yet durable, oldest first.
     undo: VecDeque<NameUndo>,
 }
 
-/// A change to a name that is not durable yet.
+/// A directory change that is not yet durable.
 #[derive(Clone, Debug)]
 struct NameUndo {
     sequence: Sequence,
-    /// When the change was made. A crash before this instant means that it never was.
+    /// The time of the change. If a crash occurs before this instant, the change never happened.
     at: Instant,
     change: NameChange,
 }
 
-/// A change, as what is needed to take it back.
+/// The information needed to undo a name change.
 #[derive(Clone, Debug)]
 enum NameChange {
     Created(Arc<str>),
@@ -39,7 +40,7 @@ enum NameChange {
     },
 }
 
-/// A change to a name in the form in which it can be made again.
+/// The information needed to redo a name change.
 #[derive(Clone, Debug)]
 pub(super) struct NameRedo {
     pub(super) at: Instant,
@@ -62,7 +63,7 @@ impl Directory {
         self.names.get(name).copied()
     }
 
-    /// The names and their files, in byte order.
+    /// Iterates over the names and their files, in byte order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&Arc<str>, Ino)> {
         self.names.iter().map(|(name, &ino)| (name, ino))
     }
@@ -73,14 +74,15 @@ impl Directory {
         self.changed(NameChange::Created(name), sequence, at);
     }
 
-    /// Removes a name; the file it had is kept, in case the name comes back.
+    /// Removes a name. Its file is kept, in case a crash restores the name.
     pub(super) fn remove(&mut self, name: &str, sequence: Sequence, at: Instant) -> Option<Ino> {
         let (name, ino) = self.names.remove_entry(name)?;
         self.changed(NameChange::Removed(name, ino), sequence, at);
         Some(ino)
     }
 
-    /// Renames; returns the file and the one it replaced, which is kept in case its name comes back.
+    /// Renames a file, and returns it along with any file that it replaced. The replaced file is
+    /// kept, in case a crash restores its name.
     pub(super) fn rename(
         &mut self,
         from: &str,
@@ -95,7 +97,8 @@ impl Directory {
         Some((ino, replaced))
     }
 
-    /// What was changed up to `covered` is durable. Tells of each file whose name can't come back any more.
+    /// Marks the changes up to `covered` as durable. Calls `let_go` for each file whose name can no
+    /// longer be restored.
     pub(super) fn settle(&mut self, covered: Sequence, mut let_go: impl FnMut(Ino)) {
         while self.undo.front().is_some_and(|u| u.sequence <= covered) {
             match self.undo.pop_front().map(|undo| undo.change) {
@@ -108,14 +111,14 @@ impl Directory {
         }
     }
 
-    /// Takes back all that is not durable, the newest first.
+    /// Undoes all changes that are not durable, newest first.
     pub(super) fn crash(&mut self) {
         while let Some(undo) = self.undo.pop_back() {
             self.undo_one(undo.change);
         }
     }
 
-    /// Takes back all that is not durable, and returns it in the order in which it was made.
+    /// Undoes all changes that are not durable, and returns them in their original order.
     pub(super) fn unwind(&mut self) -> Vec<NameRedo> {
         let mut redos = Vec::with_capacity(self.undo.len());
         while let Some(undo) = self.undo.pop_back() {
@@ -127,7 +130,8 @@ impl Directory {
         redos
     }
 
-    /// Makes a change again, on whatever the names are now. A file has one name: under a new one it leaves the old.
+    /// Reapplies a change to the current names. A file has only one name, so giving it a new name
+    /// removes the old one.
     pub(super) fn redo(&mut self, change: &NameRedoChange) {
         match change {
             NameRedoChange::Create(name, ino) => self.give_name(name, *ino),

@@ -1,4 +1,5 @@
-//! A real directory as a disk. This is the one module of the crate that touches the operating system.
+//! A disk backed by a real directory. This is the only module in the crate that uses the operating
+//! system.
 
 mod read_only;
 
@@ -14,19 +15,21 @@ use crate::{FileHandle, Span, SyncTicket};
 
 pub use read_only::ReadOnlyDisk;
 
-/// A real directory as a disk: the same engine writes the same bytes to it as to a [`SimDisk`](super::SimDisk).
+/// A disk backed by a real directory. An engine writes the same bytes to it as to a
+/// [`SimDisk`](super::SimDisk).
 ///
-/// One disk has the directory at a time; the operating system lets go of the lock when the disk is dropped or the
-/// process dies. A sync is an fdatasync of the file (its bytes and its length, and not when it was written), a sync of
-/// the directory an fsync of the directory. An ordered sync is done at once, and its ticket waits in
-/// [`take_completed`](Self::take_completed). No virtual time is spent.
+/// Only one disk can use a directory at a time. The operating system releases the lock when the
+/// disk is dropped or the process dies. Syncing a file uses fdatasync, which covers its contents
+/// and length but not its modification time. Syncing the directory uses fsync. An asynchronous sync
+/// is performed immediately, and its ticket is queued for [`take_completed`](Self::take_completed).
+/// Operations take no virtual time.
 ///
-/// Files whose names are not UTF-8, and whatever is not a file, are not listed. On Windows a directory can't be
-/// synced, so names are as durable as its file system makes them.
+/// Listings omit entries that are not files or whose names are not UTF-8. On Windows, a directory
+/// cannot be synced, so the durability of names depends on the file system.
 #[derive(Debug)]
 pub struct FileDisk {
     directory: PathBuf,
-    /// Held for its lock.
+    /// The lock file, which is kept open to hold the lock.
     _lock: File,
     handles: HandleTable<OpenFile>,
     counters: DiskCounters,
@@ -38,16 +41,17 @@ pub struct FileDisk {
 #[derive(Debug)]
 struct OpenFile {
     file: File,
-    /// The name it was last known by, for error messages.
+    /// The file's last known name, for error messages.
     name: Arc<str>,
 }
 
 impl FileDisk {
-    /// The file that keeps a second process away. No other file may have this name.
+    /// The name of the lock file that keeps other processes out of the directory. No other file may
+    /// use this name.
     pub const LOCK_NAME: &str = LOCK_NAME;
 
-    /// Takes the directory `path`, and makes it if it is not there. A directory that another disk has, in this
-    /// process or another, is refused with [`DiskError::InUse`].
+    /// Opens and locks the directory `path`, creating it if necessary. Returns [`DiskError::InUse`]
+    /// if another disk in any process is using the directory.
     pub fn open(path: impl AsRef<Path>) -> Result<Self, DiskError> {
         let directory = path.as_ref().to_owned();
         let shown = directory.display().to_string();
@@ -75,12 +79,13 @@ impl FileDisk {
         })
     }
 
-    /// A handler begins: [`Disk::spent`] counts operations from here.
+    /// Starts a handler. [`Disk::spent`] counts operations from this point.
     pub fn begin_handler(&mut self) {
         self.operations = 0;
     }
 
-    /// Moves the tickets of syncs that were ordered since the last call to the end of `out`. They are done.
+    /// Appends to `out` the tickets of all syncs requested since the last call. All of these syncs
+    /// have completed.
     pub fn take_completed(&mut self, out: &mut Vec<SyncTicket>) {
         out.append(&mut self.completed);
     }
@@ -101,7 +106,7 @@ impl FileDisk {
         }
     }
 
-    /// The files in the directory, with their sizes, in no particular order.
+    /// Returns the files in the directory with their sizes, in no particular order.
     fn entries(&self) -> Result<Vec<(String, u64)>, DiskError> {
         let failed = |error| read_error(".", &error);
         let mut entries = Vec::new();
@@ -118,8 +123,9 @@ impl FileDisk {
         Ok(entries)
     }
 
-    /// Writes all of `bytes` at `offset`, or at the end for `None`; returns where. When that fails, a file that has grown is
-    /// cut back to what it was.
+    /// Writes all of `bytes` at `offset`, or at the end of the file if `offset` is `None`, and
+    /// returns the offset used. If the write fails after growing the file, the file is truncated to
+    /// its previous length.
     fn write_all(
         &mut self,
         file: FileHandle,
@@ -260,7 +266,8 @@ impl Disk for FileDisk {
         }
     }
 
-    /// `stored_bytes` counts the files that have names; 0 if the directory can't be read.
+    /// Returns the counters. `stored_bytes` covers only files that have names, and is 0 if the
+    /// directory cannot be read.
     fn counters(&self) -> DiskCounters {
         let entries = self.entries().unwrap_or_default();
         DiskCounters {
@@ -270,13 +277,13 @@ impl Disk for FileDisk {
     }
 }
 
-/// What operating systems spell differently.
+/// Wrappers for the operations that differ between operating systems.
 mod positioned {
     use std::fs::File;
     use std::io;
     use std::path::Path;
 
-    /// Fills `buffer` as far as the file reaches.
+    /// Fills `buffer` from `offset`, stopping early at the end of the file.
     pub(super) fn read_at(file: &File, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
         let mut filled = 0;
         while filled < buffer.len() {
@@ -312,7 +319,8 @@ mod positioned {
 
     #[cfg(unix)]
     fn read_some_at(file: &File, offset: u64, buffer: &mut [u8]) -> io::Result<usize> {
-        // The system call takes a signed offset; nothing can be stored behind the largest one.
+        // The system call takes a signed offset, and no data can exist beyond the largest such
+        // offset.
         if i64::try_from(offset).is_err() {
             return Ok(0);
         }
@@ -339,14 +347,15 @@ mod positioned {
         std::os::windows::fs::FileExt::seek_write(file, bytes, offset)
     }
 
-    /// A directory can't be opened as a file here; the file system journals names by itself.
+    /// Does nothing, because Windows cannot open a directory as a file. The file system journals
+    /// names itself.
     #[cfg(windows)]
     pub(super) fn sync_directory(_path: &Path) -> io::Result<()> {
         Ok(())
     }
 }
 
-/// Makes the directory, and those above it, if they are not there; whatever is made is durable.
+/// Creates the directory and any missing ancestors, and makes them durable.
 fn make_directory(directory: &Path) -> io::Result<()> {
     let above = directory
         .ancestors()
@@ -360,8 +369,8 @@ fn make_directory(directory: &Path) -> io::Result<()> {
     Ok(())
 }
 
-/// The length of a file. Asking for its end is several times as quick as asking for all that is known of it, and where a
-/// file stands is nothing to reads and writes that say where.
+/// Returns the length of a file. Seeking to the end is several times faster than fetching the
+/// metadata, and positioned reads and writes do not depend on the file cursor.
 fn len_of(mut file: &File, name: &str) -> Result<u64, DiskError> {
     file.seek(SeekFrom::End(0))
         .map_err(|error| read_error(name, &error))

@@ -1,5 +1,5 @@
-//! Open files by handle: an index for speed, and a generation so that a handle that was given back is refused
-//! instead of reaching the file that has its place now.
+//! A table of open files. A handle consists of an index, for fast lookup, and a generation, so that
+//! a closed handle is rejected instead of reaching the file that has reused its slot.
 
 use super::DiskError;
 use crate::FileHandle;
@@ -7,14 +7,15 @@ use crate::FileHandle;
 const INDEX_BITS: u32 = 20;
 const INDEX_MASK: u32 = (1 << INDEX_BITS) - 1;
 
-/// What is open. A stale handle is refused until its slot has been used 4,096 times more.
+/// The table of open files. A stale handle is rejected until its slot has been reused 4,096 times.
 #[derive(Clone, Debug)]
 pub(crate) struct HandleTable<T> {
     slots: Vec<Slot<T>>,
     free: Vec<u32>,
 }
 
-/// `handle` is the one that is good now or, in a free slot, the one to hand out next.
+/// A slot in the table. `handle` is the currently valid handle or, if the slot is free, the next
+/// handle to issue.
 #[derive(Clone, Debug)]
 struct Slot<T> {
     handle: u32,
@@ -31,7 +32,8 @@ impl<T> Default for HandleTable<T> {
 }
 
 impl<T> HandleTable<T> {
-    /// Opens. Panics at a million open files: whoever gets there has forgotten to close.
+    /// Adds an open file and returns its handle. Panics at a million open files, which indicates
+    /// that the caller is not closing them.
     pub(crate) fn insert(&mut self, open: T) -> FileHandle {
         if let Some(index) = self.free.pop() {
             let slot = &mut self.slots[index as usize];
@@ -47,7 +49,7 @@ impl<T> HandleTable<T> {
         FileHandle(handle)
     }
 
-    /// What `file` stands for.
+    /// Returns the open file that `file` refers to.
     #[inline]
     pub(crate) fn get(&self, file: FileHandle) -> Result<&T, DiskError> {
         match self.slots.get((file.0 & INDEX_MASK) as usize) {
@@ -59,7 +61,7 @@ impl<T> HandleTable<T> {
         }
     }
 
-    /// Closes.
+    /// Closes a handle and returns its entry.
     pub(crate) fn remove(&mut self, file: FileHandle) -> Result<T, DiskError> {
         self.get(file)?;
         let index = file.0 & INDEX_MASK;
@@ -69,13 +71,13 @@ impl<T> HandleTable<T> {
         slot.open.take().ok_or_else(|| not_open(file))
     }
 
-    /// Everything open, to change it in place.
+    /// Iterates mutably over all open files.
     #[cfg(not(target_family = "wasm"))]
     pub(crate) fn iter_mut(&mut self) -> impl Iterator<Item = &mut T> {
         self.slots.iter_mut().filter_map(|slot| slot.open.as_mut())
     }
 
-    /// Closes everything; every handle given out so far is stale from here on.
+    /// Closes all files, making every handle issued so far stale.
     pub(crate) fn clear(&mut self) {
         for (index, slot) in (0..).zip(&mut self.slots) {
             if slot.open.take().is_some() {

@@ -1,4 +1,4 @@
-//! One file: what was written, and an undo log of what is not durable yet.
+//! A single file, with its contents and an undo log of the changes that are not yet durable.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -6,58 +6,63 @@ use std::sync::Arc;
 use super::chunks::{Chunks, Tail};
 use crate::Instant;
 
-/// A file is written back at the latest when it has this many changes that no sync has been begun for.
+/// The threshold for automatic writeback. A file is written back once it has this many changes that
+/// no sync covers.
 const UNSYNCED_CHANGES_MAX: u32 = 1 << 16;
 
-/// Where a change stands among all changes of one disk, from 1.
+/// The position of a change among all changes to a disk, starting at 1.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Sequence(pub(super) u64);
 
-/// A file without its name: it lives as long as a name, a handle, or a name that may yet come back refers to it.
+/// A file, independent of its name. It exists as long as it has a name, an open handle, or a former
+/// name that a crash could restore.
 #[derive(Clone, Debug)]
 pub(super) struct Inode {
-    /// The name it was last known by, for error messages.
+    /// The file's last known name, for error messages.
     pub(super) name: Arc<str>,
-    /// What was written.
+    /// The current contents, including changes that are not yet durable.
     pub(super) content: Chunks,
-    /// How to get from what was written to what is durable; the newest change is at the back.
+    /// The undo log, which leads from the current contents back to the durable contents. The newest
+    /// change is last.
     undo: VecDeque<Undo>,
-    /// A name in the directory refers to it.
+    /// Whether a name in the directory refers to the file.
     pub(super) named: bool,
-    /// Handles open on it.
+    /// The number of open handles to the file.
     pub(super) handles: u32,
-    /// Directory changes that would bring its name back.
+    /// The number of directory changes that would restore the file's name if they were undone.
     pub(super) kept: u32,
     unsynced_bytes: u64,
     unsynced_changes: u32,
-    /// What became of changes that can't be forgotten, since changes before them are lost: up to each number, and after
-    /// the one before it. Empty unless a sync of the file has failed.
+    /// The status of changes that must stay in the undo log because earlier changes were lost. Each
+    /// mark covers the changes after the previous mark, up to its own sequence number. This is
+    /// empty unless a sync of the file has failed.
     marks: Vec<(Sequence, Standing)>,
-    /// There are marks or damage, so that a crash does not just take back what is in the undo log.
+    /// Whether the file has suffered a failed sync or damage. If so, handling a crash involves more
+    /// than applying the undo log.
     pub(super) is_eventful: bool,
 }
 
-/// A change to a file that is not durable yet.
+/// A change to a file that is not yet durable.
 #[derive(Clone, Debug)]
 struct Undo {
     sequence: Sequence,
-    /// When the change was made. A crash before this instant means that it never was.
+    /// The time of the change. If a crash occurs before this instant, the change never happened.
     at: Instant,
     change: Change,
 }
 
-/// What a crash may do to a change.
+/// Whether a change survives a crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Standing {
-    /// It may survive.
+    /// The change may or may not survive.
     Open,
-    /// It survives.
+    /// The change survives.
     Durable,
-    /// It does not survive: a sync of it has failed.
+    /// The change does not survive, because its sync failed.
     Lost,
 }
 
-/// A change in the form in which it can be made again.
+/// The information needed to redo a change.
 #[derive(Clone, Debug)]
 pub(super) struct Redo {
     pub(super) at: Instant,
@@ -67,43 +72,45 @@ pub(super) struct Redo {
 
 #[derive(Clone, Debug)]
 pub(super) enum RedoChange {
-    /// Bytes were put at `offset`; what lay between the end of the file and them became a hole.
+    /// Bytes were written at `offset`. Any gap between the old end of the file and `offset` became
+    /// a hole.
     Write {
         len_before: u64,
         offset: u64,
         bytes: Arc<[u8]>,
     },
-    /// The file was cut, or got a hole at its end.
+    /// The file was truncated, or extended with a hole.
     SetLen { len_before: u64, len: u64 },
-    /// Something happened to what lies on the disk.
+    /// The stored data was damaged.
     Damage(Damage),
 }
 
-/// What happens to bytes that lie on a disk, whoever wrote them and however durable they were.
+/// Damage to stored bytes, which can occur regardless of who wrote them or whether they were
+/// durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Damage {
     /// Bits are flipped.
     Flip { offset: u64, mask: u8 },
-    /// What is behind this length is gone.
+    /// The data beyond this length is lost.
     Cut { len: u64 },
 }
 
-/// A change, as what is needed to take it back.
+/// The information needed to undo a change.
 #[derive(Clone, Debug)]
 enum Change {
-    /// The file grew: by a hole up to `data_from`, and by bytes behind it.
+    /// The file was extended with a hole up to `data_from`, followed by data.
     Extended { len_before: u64, data_from: u64 },
-    /// Bytes were overwritten, and then the file may have grown.
+    /// Bytes were overwritten, and the write may also have extended the file.
     Overwritten {
         offset: u64,
         before: Arc<[u8]>,
         len_before: u64,
     },
-    /// The end was cut off.
+    /// The file was truncated.
     Cut(Arc<Tail>),
     /// Bits were flipped.
     Flipped { offset: u64, mask: u8 },
-    /// The end was lost.
+    /// The end of the file was lost through damage.
     Lost(Arc<Tail>),
 }
 
@@ -123,17 +130,18 @@ impl Inode {
         }
     }
 
-    /// Nothing refers to it, now or after a crash.
+    /// Returns whether the file is unreferenced and would remain so after a crash.
     pub(super) fn is_garbage(&self) -> bool {
         !self.named && self.handles == 0 && self.kept == 0
     }
 
-    /// It takes space: a removed file does until its last handle is closed.
+    /// Returns whether the file occupies space. A removed file occupies space until its last handle
+    /// is closed.
     pub(super) fn takes_space(&self) -> bool {
         self.named || self.handles > 0
     }
 
-    /// Adds `bytes` at the end.
+    /// Appends `bytes` to the file.
     #[inline]
     pub(super) fn append(&mut self, bytes: &[u8], sequence: Sequence, at: Instant) {
         let len_before = self.content.len();
@@ -145,7 +153,7 @@ impl Inode {
         self.changed(change, bytes.len() as u64, sequence, at);
     }
 
-    /// Puts `bytes` at `offset`; a gap is filled with zeros.
+    /// Writes `bytes` at `offset`, filling any gap with zeros.
     pub(super) fn write_at(&mut self, offset: u64, bytes: &[u8], sequence: Sequence, at: Instant) {
         let len_before = self.content.len();
         if offset >= len_before {
@@ -174,7 +182,7 @@ impl Inode {
         self.changed(change, bytes.len() as u64, sequence, at);
     }
 
-    /// Makes it `len` bytes long, which it is not.
+    /// Sets the file's length to `len`, which must differ from its current length.
     pub(super) fn set_len(&mut self, len: u64, sequence: Sequence, at: Instant) {
         let len_before = self.content.len();
         let change = if len < len_before {
@@ -189,19 +197,20 @@ impl Inode {
         self.changed(change, len.abs_diff(len_before), sequence, at);
     }
 
-    /// A sync is begun: returns how many bytes it has to bring to the device.
+    /// Records the start of a sync, and returns the number of bytes that it must write to the
+    /// device.
     pub(super) fn sync_begun(&mut self) -> u64 {
         self.unsynced_changes = 0;
         std::mem::take(&mut self.unsynced_bytes)
     }
 
-    /// So much is not on its way to the device that the disk should begin a sync by itself.
+    /// Returns whether so much data is unsynced that the disk should start a sync on its own.
     #[inline]
     pub(super) fn wants_writeback(&self, writeback_bytes: u64) -> bool {
         self.unsynced_bytes >= writeback_bytes || self.unsynced_changes >= UNSYNCED_CHANGES_MAX
     }
 
-    /// What was changed up to `covered` is durable.
+    /// Marks the changes up to `covered` as durable.
     #[inline]
     pub(super) fn settle(&mut self, covered: Sequence) {
         if !self.marks.is_empty() {
@@ -213,8 +222,9 @@ impl Inode {
         }
     }
 
-    /// A sync of what was changed up to `failed` has failed: no later sync brings to the device what was not durable
-    /// then, though it is read for now. What was changed up to `kept` is an earlier sync's, which may still complete.
+    /// Records the failure of a sync that covered the changes up to `failed`. No later sync writes
+    /// the affected changes to the device, although they remain readable for now. The changes up to
+    /// `kept` belong to an earlier sync, which may still complete.
     pub(super) fn lose(&mut self, kept: Sequence, failed: Sequence) {
         self.sync_begun();
         self.is_eventful = true;
@@ -226,7 +236,7 @@ impl Inode {
         }
     }
 
-    /// A sync has failed, and what was changed after `kept` and up to now is no longer read either.
+    /// Handles a failed sync by undoing all changes after `kept`, so that reads no longer see them.
     pub(super) fn revert(&mut self, kept: Sequence) {
         let mut damages = Vec::new();
         while self.undo.back().is_some_and(|undo| undo.sequence > kept) {
@@ -244,7 +254,8 @@ impl Inode {
         self.sync_begun();
     }
 
-    /// Remembers what became of the changes up to `bound`; a sync that was begun earlier may say so later.
+    /// Records the status of the changes up to `bound`. A sync that started earlier may report its
+    /// result later.
     fn mark(&mut self, bound: Sequence, standing: Standing) {
         let place = self.marks.partition_point(|(known, _)| *known < bound);
         match self.marks.get_mut(place) {
@@ -264,7 +275,7 @@ impl Inode {
             .map_or(Standing::Open, |(_, standing)| *standing)
     }
 
-    /// Something happens to what lies on the disk.
+    /// Applies damage to the stored data.
     pub(super) fn damage(&mut self, damage: Damage, sequence: Sequence, at: Instant) {
         let len = self.content.len();
         let change = match damage {
@@ -288,7 +299,7 @@ impl Inode {
         self.content.overwrite(offset, &byte);
     }
 
-    /// Takes back all that is not durable, the newest first.
+    /// Undoes all changes that are not durable, newest first.
     pub(super) fn crash(&mut self) {
         while let Some(undo) = self.undo.pop_back() {
             self.undo_one(undo.change);
@@ -296,7 +307,7 @@ impl Inode {
         self.sync_begun();
     }
 
-    /// Takes back all that is in the undo log, and returns it in the order in which it was made.
+    /// Undoes all changes in the undo log, and returns them in their original order.
     pub(super) fn unwind(&mut self) -> Vec<Redo> {
         let mut redos = Vec::with_capacity(self.undo.len());
         while let Some(undo) = self.undo.pop_back() {
@@ -314,7 +325,7 @@ impl Inode {
         redos
     }
 
-    /// The newest change in the form in which it can be made again.
+    /// Converts the newest change to a form in which it can be redone.
     fn redo_of(&self, change: &Change) -> RedoChange {
         let len = self.content.len();
         match *change {

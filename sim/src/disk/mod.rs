@@ -1,12 +1,13 @@
-//! The disk: named files in one directory for each node.
+//! The disk interface, which gives each node a single directory of named files.
 //!
-//! What was *written* is kept apart from what is *durable*. A write is visible to reads at once and may be gone after
-//! a crash; a sync makes a file's content durable at the instant it **completes**, not when it is called; names
-//! (created, renamed, removed) become durable with [`Disk::sync_dir`] only. This is what POSIX promises and no more,
-//! so a protocol that is safe here does not lean on the kindness of one file system.
+//! The interface distinguishes *written* data from *durable* data. A write is visible to reads
+//! immediately, but may be lost in a crash. A sync makes a file's contents durable when it
+//! **completes**, not when it is called. Creating, renaming or removing a file becomes durable only
+//! through [`Disk::sync_dir`]. These are exactly the guarantees of POSIX, so a protocol that is
+//! safe here does not rely on the behaviour of a particular file system.
 //!
-//! Two disks meet the contract: [`SimDisk`] lives in memory under virtual time and can crash, and [`FileDisk`] is a
-//! real directory. The same engine writes the same bytes to either.
+//! There are two implementations. [`SimDisk`] is held in memory, uses virtual time and can crash,
+//! while [`FileDisk`] is a real directory. An engine writes the same bytes to both.
 //!
 //! ```text
 //!   append ─► written ──sync──► (time passes) ──► durable
@@ -16,33 +17,37 @@
 //!         may be gone                             survives
 //! ```
 //!
-//! # How the simulated disk remembers
+//! # How the simulated disk tracks durability
 //!
-//! The live copy of a file is what was *written*; an **undo log** for each file, and one for the directory, leads back
-//! to what is *durable*. A write pushes one small record, a sync remembers how far it reaches, its completion drops
-//! the records it covers, and a crash takes the rest back, the newest first.
+//! The live copy of a file holds the *written* data. An **undo log** for each file, and one for the
+//! directory, leads back to the *durable* state. Each write appends a small undo record. A sync
+//! records how much of the log it covers, and discards those records when it completes. A crash
+//! undoes the remaining records, newest first.
 //!
 //! ```text
-//!   changes     1    2    3    4    5        (numbered over the whole disk, each with its instant)
+//!   changes     1    2    3    4    5        (numbered across the whole disk, each with its instant)
 //!   undo log  [──────────────][──────]
-//!              covered by a     not covered: taken back by a crash
+//!              covered by a     not covered: undone by a crash
 //!              sync that will
 //!              complete at T:
-//!              dropped from T on, taken back by a crash before T
+//!              discarded at T, undone by a crash before T
 //! ```
 //!
 //! Invariants:
-//! - Undoing the whole log gives the state at the last completed sync, whatever was changed since.
-//! - The device does one sync at a time, so that syncs complete in the order in which they were begun.
-//! - A handler runs at one point of the host's program but covers a stretch of virtual time, and a crash may fall
-//!   into that stretch. So nothing is settled that a crash could still come before.
-//! - A removed or replaced file is kept while a handle is open on it, or while a crash could bring its name back.
+//! - Undoing the whole log restores the state at the last completed sync, regardless of later
+//!   changes.
+//! - The device performs one sync at a time, so syncs complete in the order in which they were
+//!   started.
+//! - A handler is a single call in the host's program, but spans a period of virtual time during
+//!   which a crash may occur. Nothing is therefore finalised while a crash could still precede it.
+//! - A removed or replaced file is kept while it has an open handle or a crash could restore its
+//!   name.
 //!
-//! What a crash leaves of the rest is the [`CrashPolicy`]'s to say: nothing, as if left out, or any state that is
-//! legal. [`images`] is the chapter about them.
+//! The [`CrashPolicy`] determines what a crash leaves of the data that is not durable. By default
+//! it leaves nothing, but it can leave any legal state. See [`images`] for details.
 //!
-//! What real disks do and this one does not: keep what was read in a cache (reads are always charged as coming from
-//! the device); and the names of a directory are one sync's work however many there are.
+//! Unlike a real disk, this one has no read cache, so every read is charged as a device read. A
+//! directory sync also has the same cost regardless of the number of names.
 
 mod chunks;
 mod config;
@@ -67,109 +72,114 @@ pub use times::DiskTimes;
 
 use crate::{FileHandle, Span, SyncTicket};
 
-/// How to open a file.
+/// The mode in which a file is opened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OpenMode {
-    /// The file must exist.
+    /// Opens a file that must already exist.
     Existing,
-    /// The file must not exist; it is made, empty.
+    /// Creates an empty file, which must not already exist.
     CreateNew,
-    /// The file is made, empty, if it does not exist.
+    /// Opens a file, or creates an empty one if it does not exist.
     OpenOrCreate,
 }
 
-/// What a disk has cost since the running handler began.
+/// The disk usage of the running handler so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Spent {
-    /// Virtual time the node has waited for its disk. Always zero on a real directory.
+    /// The virtual time that the node has waited for its disk. It is always zero for a real
+    /// directory.
     pub time: Span,
-    /// Operations begun.
+    /// The number of operations started.
     pub operations: u32,
 }
 
-/// What a disk has done since it was made.
+/// Statistics on a disk's activity since it was created.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct DiskCounters {
-    /// Read operations.
+    /// The number of read operations.
     pub reads: u64,
-    /// Bytes read.
+    /// The number of bytes read.
     pub read_bytes: u64,
-    /// Append and write operations.
+    /// The number of append and write operations.
     pub writes: u64,
-    /// Bytes appended and written.
+    /// The number of bytes appended and written.
     pub written_bytes: u64,
-    /// Syncs of files, waited for or not.
+    /// The number of file syncs, both blocking and asynchronous.
     pub syncs: u64,
-    /// Syncs of the directory.
+    /// The number of directory syncs.
     pub dir_syncs: u64,
-    /// Bytes in files now.
+    /// The current total size of all files, in bytes.
     pub stored_bytes: u64,
 }
 
-/// Why a disk operation did not work.
+/// The reason why a disk operation failed.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DiskError {
-    /// No file of this name, or its handle is not open.
+    /// No file has this name, or the handle is not open.
     #[error("no file {0:?}")]
     NotFound(String),
-    /// A file of this name is there already.
+    /// A file with this name already exists.
     #[error("the file {0:?} already exists")]
     AlreadyExists(String),
-    /// The name is empty, too long (255 bytes), reserved, or holds a path separator or NUL.
+    /// The name is empty, longer than 255 bytes or reserved, or contains a path separator or NUL.
     #[error("{0:?} is not a valid file name")]
     BadName(String),
-    /// Reading failed.
+    /// A read failed.
     #[error("reading {file:?} failed: {reason}")]
     Read {
         /// The file's name.
         file: String,
-        /// What the operating system or the fault said.
+        /// The reason given by the operating system or the injected fault.
         reason: String,
     },
-    /// Writing failed; the content of the file is as the crash rules allow.
+    /// A write failed. The file's contents may be in any state that the crash rules allow.
     #[error("writing {file:?} failed: {reason}")]
     Write {
         /// The file's name.
         file: String,
-        /// What the operating system or the fault said.
+        /// The reason given by the operating system or the injected fault.
         reason: String,
     },
-    /// A sync failed; what was not yet durable must be taken as lost, and the sync must not be tried again.
+    /// A sync failed. Data that was not yet durable must be considered lost, and the sync must not
+    /// be retried.
     #[error("syncing {file:?} failed: {reason}")]
     Sync {
         /// The file's name, or `.` for the directory.
         file: String,
-        /// What the operating system or the fault said.
+        /// The reason given by the operating system or the injected fault.
         reason: String,
     },
-    /// Another disk, in this process or another, has the directory.
+    /// Another disk is using the directory, either in this process or in a different one.
     #[error("the directory {0:?} is in use; stop the process that has it open")]
     InUse(String),
     /// No space is left.
     #[error("no space left for {0:?}")]
     Full(String),
-    /// The node was killed in this operation. Return at once; nothing after it happens.
+    /// The node was killed during this operation. The caller should return immediately, because
+    /// nothing that it does afterwards takes effect.
     #[error("the node was killed during a disk operation")]
     Killed,
 }
 
-/// Named files in one directory. See the [module](self) for what survives a crash.
+/// A directory of named files. See the [module](self) documentation for what survives a crash.
 ///
-/// Handles stay good when their file is renamed or removed, as on POSIX. Offsets and lengths are in bytes.
+/// As in POSIX, a handle stays valid when its file is renamed or removed. Offsets and lengths are
+/// in bytes.
 pub trait Disk: Send + Sync {
     /// Opens the file `name`.
     fn open(&mut self, name: &str, mode: OpenMode) -> Result<FileHandle, DiskError>;
 
-    /// Gives the handle back. What was written stays written.
+    /// Closes the handle. Written data is unaffected.
     fn close(&mut self, file: FileHandle) -> Result<(), DiskError>;
 
-    /// Writes `bytes` at the end and returns the offset where they begin.
+    /// Appends `bytes` to the file, and returns the offset at which they begin.
     fn append(&mut self, file: FileHandle, bytes: &[u8]) -> Result<u64, DiskError>;
 
-    /// Writes `bytes` at `offset`; a gap behind the end is filled with zeros.
+    /// Writes `bytes` at `offset`. Any gap after the previous end of the file is filled with zeros.
     fn write_at(&mut self, file: FileHandle, offset: u64, bytes: &[u8]) -> Result<(), DiskError>;
 
-    /// Fills `buffer` from `offset` and returns how many bytes there were; fewer than asked only at the end.
+    /// Fills `buffer` from `offset`, and returns the number of bytes read. Fewer bytes than
+    /// requested are read only at the end of the file.
     fn read_at(
         &mut self,
         file: FileHandle,
@@ -177,57 +187,61 @@ pub trait Disk: Send + Sync {
         buffer: &mut [u8],
     ) -> Result<usize, DiskError>;
 
-    /// The length of the file.
+    /// Returns the length of the file.
     fn len(&mut self, file: FileHandle) -> Result<u64, DiskError>;
 
-    /// Makes the file `len` bytes long, by cutting it or by adding zeros.
+    /// Sets the file's length to `len` bytes, by truncating it or padding it with zeros.
     fn truncate(&mut self, file: FileHandle, len: u64) -> Result<(), DiskError>;
 
-    /// Makes the file's content durable, and waits for it.
+    /// Makes the file's contents durable, and blocks until they are.
     fn sync(&mut self, file: FileHandle) -> Result<(), DiskError>;
 
-    /// Begins to make the content the file has now durable, and goes on; the host brings the ticket back.
+    /// Starts making the file's current contents durable, without waiting. The host returns the
+    /// ticket when the sync completes.
     fn sync_later(&mut self, file: FileHandle) -> Result<SyncTicket, DiskError>;
 
-    /// Renames `from` to `to`, replacing what was there, in one step.
+    /// Atomically renames `from` to `to`, replacing any existing file.
     fn rename(&mut self, from: &str, to: &str) -> Result<(), DiskError>;
 
-    /// Removes the name.
+    /// Removes the file `name` from the directory.
     fn remove(&mut self, name: &str) -> Result<(), DiskError>;
 
-    /// The names in the directory, in byte order.
+    /// Returns the names in the directory, in byte order.
     fn list(&mut self) -> Result<Vec<String>, DiskError>;
 
-    /// Makes the directory's names durable, and waits for it.
+    /// Makes the directory's entries durable, and blocks until they are.
     fn sync_dir(&mut self) -> Result<(), DiskError>;
 
-    /// What the running handler has cost so far.
+    /// Returns the disk usage of the running handler so far.
     fn spent(&self) -> Spent;
 
-    /// The node dies here, in the middle of its handler: no operation after this happens. A disk that is not simulated has
-    /// no such fate.
+    /// Kills the node at this point in its handler, so that no later operation takes effect. This
+    /// does nothing on a disk that is not simulated.
     fn die(&mut self) {}
 
-    /// What was done since the disk was made.
+    /// Returns statistics on the disk's activity since it was created.
     fn counters(&self) -> DiskCounters;
 
-    /// A number that changes whenever bytes of an open file are overwritten, damaged or cut off. Appending leaves it as it is.
+    /// Returns a number that changes whenever bytes of an open file are overwritten, corrupted or
+    /// truncated. Appending does not change it.
     ///
-    /// With [`peek_at`](Self::peek_at) and [`skip_at`](Self::skip_at), it lets a program pay for a long scan in virtual time without
-    /// performing it. It is `None` if the disk cannot predict what a read returns, as a real directory never can. It is no operation,
-    /// and takes no time.
+    /// Together with [`peek_at`](Self::peek_at) and [`skip_at`](Self::skip_at), this lets a program
+    /// be charged the virtual time for a long scan without actually performing the scan. The result
+    /// is `None` if the disk cannot predict what a read returns, which is always the case for a
+    /// real directory. The call does not count as an operation and takes no time.
     fn revision(&self, _file: FileHandle) -> Option<u64> {
         None
     }
 
-    /// Fills `buffer` with what a successful [`read_at`](Self::read_at) would return, and returns the number of bytes. It is no
-    /// operation, and takes no time. The result is meaningful only while the file has a [`revision`](Self::revision).
+    /// Fills `buffer` with the data that a successful [`read_at`](Self::read_at) would return, and
+    /// returns the number of bytes. The call does not count as an operation and takes no time. The
+    /// result is meaningful only while the file has a [`revision`](Self::revision).
     fn peek_at(&self, _file: FileHandle, _offset: u64, _buffer: &mut [u8]) -> usize {
         0
     }
 
-    /// Reads `len` bytes from `offset` and discards them. Its time, counters, errors and result are those of
-    /// [`read_at`](Self::read_at).
+    /// Reads `len` bytes from `offset` and discards them. The time, counters, errors and result are
+    /// the same as for [`read_at`](Self::read_at).
     fn skip_at(&mut self, file: FileHandle, offset: u64, len: usize) -> Result<usize, DiskError> {
         self.read_at(file, offset, &mut vec![0; len])
     }

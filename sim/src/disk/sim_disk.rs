@@ -1,4 +1,5 @@
-//! The disk in memory, under virtual time: what processes do with it. What hosts do with it is in `crash`.
+//! The in-memory disk that runs in virtual time. This module has the operations that processes use,
+//! and `crash` has those that hosts use.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -14,23 +15,26 @@ use super::trouble::Troubles;
 use super::{Disk, DiskCounters, DiskError, OpenMode, Spent};
 use crate::{FileHandle, Instant, Seed, Span, Stream, SyncTicket};
 
-/// A disk in memory that takes virtual time and forgets in a crash what it had not made durable.
+/// An in-memory disk whose operations take virtual time. A crash loses any data that is not
+/// durable.
 ///
-/// A clone is a fork: it shares the bytes that neither side changes. The host calls
-/// [`begin_handler`](Self::begin_handler) before it lends the disk to a handler, [`take_pending_syncs`] after it, and
-/// [`crash`](Self::crash) when the node dies. What a handler spends with [`Context::spend`](crate::Context::spend)
-/// is not known here: the instants of operations count the disk's own time only, as if all of it came after.
+/// Cloning forks the disk, and the two copies share any bytes that neither changes. The host calls
+/// [`begin_handler`](Self::begin_handler) before lending the disk to a handler,
+/// [`take_pending_syncs`] afterwards, and [`crash`](Self::crash) when the node dies. The disk is
+/// unaware of time spent with [`Context::spend`](crate::Context::spend). Operation times include
+/// only the disk's own time, as if the handler did all its other work after its disk operations.
 ///
 /// [`take_pending_syncs`]: Self::take_pending_syncs
 #[derive(Clone, Debug)]
 pub struct SimDisk {
-    /// What it costs and holds now, with the faults that hold.
+    /// The current configuration, including the effects of active faults.
     pub(super) config: DiskConfig,
-    /// What it costs and holds by itself.
+    /// The configuration without faults.
     pub(super) standard: DiskConfig,
-    /// What its operations take where that varies. Boxed: most disks carry a pointer only.
+    /// The latency distributions, if latencies vary. They are boxed so that most disks store only a
+    /// pointer.
     pub(super) draws: Option<Box<Draws>>,
-    /// What names its streams.
+    /// The seed that, together with `name`, identifies the disk's random streams.
     pub(super) seed: Seed,
     pub(super) name: Arc<str>,
     pub(super) inodes: Vec<Option<Inode>>,
@@ -38,37 +42,38 @@ pub struct SimDisk {
     pub(super) directory: Directory,
     pub(super) handles: HandleTable<Ino>,
     pub(super) counters: DiskCounters,
-    /// How many changes were made so far.
+    /// The number of changes made so far.
     pub(super) sequence: Sequence,
-    /// Syncs that may not have completed, in the order in which the device does them.
+    /// The syncs that may not have completed, in the order in which the device performs them.
     pub(super) syncs: VecDeque<PendingSync>,
-    /// When the device is done with all of them.
+    /// The time at which the device finishes all pending syncs.
     pub(super) busy_until: Instant,
-    /// Tickets that the host has not taken yet.
+    /// The tickets that the host has not collected yet.
     pub(super) issued: Vec<(SyncTicket, Instant)>,
     pub(super) tickets: u64,
-    /// When the running handler's body began.
+    /// The time at which the running handler's body began.
     pub(super) base: Instant,
     pub(super) spent: Spent,
-    /// No crash comes before this instant: syncs up to it are settled.
+    /// The instant up to which the outcome of every sync is final. No crash can occur before this
+    /// instant.
     pub(super) floor: Instant,
-    /// The operation to be killed in; 0: none.
+    /// The number of the operation at which to kill the node, or 0 if no crash is scheduled.
     pub(super) armed: u32,
     pub(super) killed: Option<u32>,
-    /// The node has crashed, and nobody has used the disk since.
+    /// The time of the node's crash, if the disk has not been used since.
     pub(super) crashed_at: Option<Instant>,
-    /// What that crash leaves.
+    /// The policy that determines what survives the crash recorded in `crashed_at`.
     pub(super) crash_policy: CrashPolicy,
-    /// The faults that hold, if any.
+    /// The active faults, if any.
     pub(super) troubles: Option<Box<Troubles>>,
 }
 
-/// A sync on its way.
+/// A sync in progress.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PendingSync {
     pub(super) completes_at: Instant,
     pub(super) target: SyncTarget,
-    /// It makes changes up to this one durable.
+    /// The last change that the sync makes durable.
     pub(super) covered: Sequence,
 }
 
@@ -79,12 +84,13 @@ pub(super) enum SyncTarget {
 }
 
 impl SimDisk {
-    /// An empty disk, which draws from streams of its own under seed 0.
+    /// Creates an empty disk that has its own random streams, derived from seed 0.
     pub fn new(config: DiskConfig) -> Self {
         Self::named(config, Seed(0), "")
     }
 
-    /// An empty disk that draws from streams under `seed` that are named `disk/NAME/...`.
+    /// Creates an empty disk whose random streams are derived from `seed` and named
+    /// `disk/NAME/...`.
     pub fn named(config: DiskConfig, seed: Seed, name: &str) -> Self {
         Self {
             config,
@@ -113,24 +119,26 @@ impl SimDisk {
         }
     }
 
-    /// From here on its operations take what is drawn, where `times` has a distribution.
+    /// Makes the disk sample the latency of each kind of operation for which `times` has a
+    /// distribution.
     pub fn set_times(&mut self, times: DiskTimes) {
         self.draws = times
             .vary()
             .then(|| Box::new(Draws::new(times, |purpose| self.stream(purpose))));
     }
 
-    /// Gives this empty disk the times of the one whose place it takes. What is drawn goes on.
+    /// Gives this empty disk the latency distributions of the disk that it replaces. The random
+    /// streams continue where they left off.
     pub(crate) fn take_times_of(&mut self, before: &mut Self) {
         self.draws = before.draws.take();
     }
 
-    /// The disk's stream for one purpose.
+    /// Returns the disk's random stream for the given purpose.
     pub(super) fn stream(&self, purpose: &str) -> Stream {
         Stream::named(self.seed, &format!("disk/{}/{purpose}", self.name))
     }
 
-    /// What it costs and holds, faults aside.
+    /// Returns the disk's configuration, without the effects of faults.
     #[expect(
         clippy::misnamed_getters,
         reason = "what holds now, with faults, is nobody else's business"
@@ -139,13 +147,14 @@ impl SimDisk {
         &self.standard
     }
 
-    /// The instant at which the next operation begins.
+    /// Returns the instant at which the next operation would begin.
     #[inline]
     pub fn now(&self) -> Instant {
         self.base + self.spent.time
     }
 
-    /// Every operation begins here: it is counted, and may be the one that the node is killed in.
+    /// Starts and counts an operation, and kills the node if a crash is scheduled for that
+    /// operation. Every operation calls this method first.
     #[inline]
     fn begin(&mut self) -> Result<(), DiskError> {
         if self.killed.is_some() {
@@ -165,7 +174,7 @@ impl SimDisk {
         Ok(())
     }
 
-    /// What an operation takes now, whatever its size.
+    /// Returns the current latency of an operation, excluding the part that depends on its size.
     #[inline]
     pub(super) fn latency(&mut self, operation: Timed) -> Span {
         if self.draws.is_some()
@@ -195,14 +204,14 @@ impl SimDisk {
         self.spent.time += takes;
     }
 
-    /// The number and instant of a change that takes effect now.
+    /// Returns the sequence number and time for a change that takes effect now.
     #[inline]
     pub(super) fn next_change(&mut self) -> (Sequence, Instant) {
         self.sequence.0 += 1;
         (self.sequence, self.now())
     }
 
-    /// The file behind a handle.
+    /// Returns the file that a handle refers to.
     #[inline]
     fn opened(&self, file: FileHandle) -> Result<(Ino, &Inode), DiskError> {
         let ino = *self.handles.get(file)?;
@@ -239,7 +248,7 @@ impl SimDisk {
         ino
     }
 
-    /// Frees the file's place when nothing refers to it.
+    /// Frees the file's slot if nothing refers to the file.
     pub(super) fn collect(&mut self, ino: Ino) {
         if self.inode(ino).is_garbage() {
             self.inodes[ino.0 as usize] = None;
@@ -247,7 +256,7 @@ impl SimDisk {
         }
     }
 
-    /// The file has lost its name, but may get it back in a crash.
+    /// Records that a file has lost its name. A crash may still restore the name.
     fn unname(&mut self, ino: Ino) {
         let inode = self.inode_mut(ino);
         inode.named = false;
@@ -258,7 +267,7 @@ impl SimDisk {
         }
     }
 
-    /// Refuses a length that is too long for a file, or for the disk.
+    /// Rejects a length that exceeds the maximum file size or the disk's capacity.
     #[inline]
     fn check_space(&self, inode: &Inode, end: Option<u64>) -> Result<u64, DiskError> {
         let Some(end) = end.filter(|&end| end <= FILE_BYTES_MAX) else {
@@ -276,7 +285,7 @@ impl SimDisk {
         }
     }
 
-    /// Begins a read, which a fault may delay or fail.
+    /// Starts a read, which a fault may delay or fail.
     #[inline]
     fn begin_read(&mut self, file: FileHandle) -> Result<Ino, DiskError> {
         self.begin()?;
@@ -287,7 +296,7 @@ impl SimDisk {
         Ok(ino)
     }
 
-    /// Charges and counts a read of `bytes`.
+    /// Charges the time for a read of `bytes`, and updates the counters.
     #[inline]
     fn end_read(&mut self, bytes: usize) {
         let latency = self.latency(Timed::Read);
@@ -296,7 +305,8 @@ impl SimDisk {
         self.counters.read_bytes += bytes as u64;
     }
 
-    /// A write of `bytes` was made: counts it, and begins to write the file back if too much waits for a sync.
+    /// Counts a completed write of `bytes`, and starts writeback if the file has too much unsynced
+    /// data.
     #[inline]
     pub(super) fn written(&mut self, ino: Ino, bytes: usize) {
         self.counters.writes += 1;
@@ -306,7 +316,8 @@ impl SimDisk {
         }
     }
 
-    /// How much a sync that is begun now will make durable, unless it fails.
+    /// Returns the last change that would become durable if a sync started now, or an error if the
+    /// sync fails.
     #[inline]
     fn covered(&mut self, target: SyncTarget) -> Result<Sequence, DiskError> {
         if self.troubles.is_some() {
@@ -315,7 +326,7 @@ impl SimDisk {
         Ok(self.honestly_covered())
     }
 
-    /// Hands the device a sync of all that was written to the file so far; returns when it will be done.
+    /// Queues a sync of everything written to the file so far, and returns its completion time.
     #[inline]
     fn begin_sync(&mut self, ino: Ino, covered: Sequence) -> Instant {
         let bytes = self.inode_mut(ino).sync_begun();
@@ -336,7 +347,7 @@ impl SimDisk {
         completes_at
     }
 
-    /// What was done, and what is stored after a crash that nobody has looked at yet.
+    /// Returns the counters, including the effect of a crash that has not been applied yet.
     pub(super) fn counters_now(&self) -> DiskCounters {
         if self.crashed_at.is_some() {
             let mut after = self.clone();
@@ -563,7 +574,7 @@ impl Disk for SimDisk {
     }
 
     fn skip_at(&mut self, file: FileHandle, offset: u64, len: usize) -> Result<usize, DiskError> {
-        // Stale reads draw a random number for each block.
+        // Stale reads consume a random number for each block, so the read cannot be skipped.
         if self.may_alter_reads() {
             return self.read_at(file, offset, &mut vec![0; len]);
         }

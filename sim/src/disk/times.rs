@@ -1,38 +1,41 @@
-//! How long a disk's operations take, where that varies.
+//! Variable latencies for disk operations.
 //!
-//! A [`DiskConfig`](super::DiskConfig) says one latency for each kind of operation. Real devices have a tail: a sync that
-//! usually takes a millisecond takes forty when the device collects garbage, and that tail is what decides how late a
-//! synchronous write or a heartbeat is. [`DiskTimes`] puts a [`Distribution`] in the place of a latency. What an
-//! operation costs for each KiB is added to the sample as before, and a disk that a fault makes slow takes that much longer
-//! for each sample.
+//! A [`DiskConfig`](super::DiskConfig) specifies a fixed latency for each kind of operation, but
+//! real devices have a latency tail. A sync that usually takes a millisecond can take forty during
+//! the device's garbage collection, and this tail determines how late a synchronous write or a
+//! heartbeat can be. [`DiskTimes`] replaces a fixed latency with a [`Distribution`]. The cost per
+//! KiB is still added to each sample, and a fault that slows the disk scales each sample
+//! accordingly.
 //!
-//! Each kind of operation draws from a stream of its own (`disk/NAME/reads`, `…/writes`, `…/syncs`), in the order in which
-//! the node's program asks: one more read shifts no sync. Without distributions nothing is drawn.
+//! Each kind of operation samples from its own stream (`disk/NAME/reads`, `…/writes`, `…/syncs`),
+//! in the order in which the node issues the operations. An extra read therefore does not change
+//! the latency of any sync. Without distributions, no random numbers are consumed.
 
 use std::sync::Arc;
 
 use crate::{Distribution, Span, Stream};
 
-/// Distributions in the place of a disk's latencies; `None`: the latency of its [`DiskConfig`](super::DiskConfig).
+/// Distributions that replace a disk's fixed latencies. A field that is `None` keeps the latency
+/// from the disk's [`DiskConfig`](super::DiskConfig).
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct DiskTimes {
-    /// What a read takes, whatever its size.
+    /// The latency of a read, regardless of its size.
     pub read: Option<Distribution>,
-    /// What a write to the page cache, or an operation on the directory, takes.
+    /// The latency of a write to the page cache, or of a directory operation.
     pub write: Option<Distribution>,
-    /// What a sync takes once the device gets to it.
+    /// The latency of a sync, from the time that the device starts it.
     pub sync: Option<Distribution>,
 }
 
 impl DiskTimes {
-    /// Whether any of them varies.
+    /// Returns whether any latency has a distribution.
     pub fn vary(&self) -> bool {
         let Self { read, write, sync } = self;
         read.is_some() || write.is_some() || sync.is_some()
     }
 }
 
-/// A kind of operation that has a latency of its own.
+/// A kind of operation that has its own latency.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Timed {
     Read,
@@ -40,10 +43,10 @@ pub(super) enum Timed {
     Sync,
 }
 
-/// Distributions, and what is drawn for them.
+/// The latency distributions and their random streams.
 #[derive(Clone, Debug)]
 pub(super) struct Draws {
-    /// Shared by forks.
+    /// The distributions, which are shared between forks.
     times: Arc<DiskTimes>,
     reads: Stream,
     writes: Stream,
@@ -60,7 +63,7 @@ impl Draws {
         }
     }
 
-    /// What an operation takes; `None` where that does not vary.
+    /// Samples the latency of an operation, or returns `None` if that latency is fixed.
     pub(super) fn next(&mut self, operation: Timed) -> Option<Span> {
         let (distribution, stream) = match operation {
             Timed::Read => (&self.times.read, &mut self.reads),

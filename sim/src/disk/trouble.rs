@@ -1,6 +1,6 @@
-//! The faults that hold on a simulated disk, and what they do to its operations.
+//! The active faults on a simulated disk, and their effects on its operations.
 //!
-//! A disk without faults pays for this with one look at an empty [`Option`] in each operation.
+//! On a disk without faults, the only cost is one check of an empty [`Option`] per operation.
 
 use std::collections::BTreeMap;
 
@@ -13,18 +13,18 @@ use super::times::Timed;
 use super::{DiskConfig, DiskError, FailedSync, Syncs};
 use crate::{Chance, DiskFault, DiskFaultKind, FaultId, Instant, SlowOperations, Span, Stream};
 
-/// The directory's name for patterns and in errors.
+/// The name of the directory in file patterns and error messages.
 pub(super) const DIRECTORY: &str = ".";
 
-/// What holds on a disk.
+/// The faults that affect a disk.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Troubles {
     active: Vec<Active>,
-    /// Damage that is done when the disk is next used.
+    /// The damage to apply when the disk is next used.
     due: Vec<(DiskFault, Stream)>,
 }
 
-/// A fault that holds.
+/// An active fault.
 #[derive(Clone, Debug)]
 struct Active {
     id: FaultId,
@@ -32,14 +32,14 @@ struct Active {
     since: Instant,
     random: Stream,
     strikes: u32,
-    /// For stale reads: the files as they were.
+    /// The contents of the files when the fault began, for stale reads.
     old: BTreeMap<Ino, Chunks>,
-    /// For a disk that is full: how many bytes fit.
+    /// The capacity in bytes, if the fault is a full disk.
     quota: Option<u64>,
 }
 
 impl Active {
-    /// Whether it strikes an operation on this file, which it could.
+    /// Decides at random whether the fault affects an eligible operation on this file.
     fn strikes(&mut self, file: &str, chance: Chance) -> bool {
         if !self.fault.files.matches(file) {
             return false;
@@ -54,7 +54,8 @@ impl Active {
 }
 
 impl Troubles {
-    /// The first fault of a sort that strikes an operation on this file. All of the sort draw.
+    /// Returns the first fault of a given kind that affects an operation on this file. A random
+    /// decision is made for every fault of that kind, even after one has matched.
     fn struck(
         &mut self,
         file: &str,
@@ -72,10 +73,10 @@ impl Troubles {
     }
 }
 
-// What hosts do.
+// These methods are called by hosts.
 impl SimDisk {
-    /// A fault holds from `at` on. What it does to files at once (rot, truncation) is done when the disk is next used.
-    /// The disk does not ask whose disk the fault is about.
+    /// Starts a fault at `at`. Immediate damage to files, such as bit rot or truncation, is applied
+    /// when the disk is next used. The disk does not check which node the fault targets.
     pub fn begin_fault(&mut self, id: FaultId, fault: &DiskFault, at: Instant) {
         let random = self.stream_of(fault, at);
         let old = match fault.kind {
@@ -104,7 +105,8 @@ impl SimDisk {
         self.reckon_config();
     }
 
-    /// The stream of a fault: by what it is and when it begins, and, where several are alike, by how many came before.
+    /// Returns a fault's random stream. The stream's name is derived from the fault, its start
+    /// time, and the number of identical faults that precede it.
     fn stream_of(&self, fault: &DiskFault, at: Instant) -> Stream {
         let active = self.troubles.iter().flat_map(|troubles| &troubles.active);
         let alike = active.filter(|it| it.since == at && it.fault == *fault);
@@ -112,7 +114,7 @@ impl SimDisk {
         self.stream(&format!("{name}/{nanos}/{}/{files}", alike.count()))
     }
 
-    /// A fault is lifted. What it has done to files stays done.
+    /// Ends a fault. Any damage that it has done to files remains.
     pub fn end_fault(&mut self, id: FaultId) {
         if let Some(troubles) = &mut self.troubles {
             troubles.active.retain(|active| active.id != id);
@@ -121,7 +123,8 @@ impl SimDisk {
         self.reckon_config();
     }
 
-    /// Goes back to where nothing has to be looked at, if nothing holds.
+    /// Clears the fault state if nothing is active or due, so that operations take the fast path
+    /// again.
     fn forget_troubles(&mut self) {
         let is_over = |it: &&mut Box<Troubles>| it.active.is_empty() && it.due.is_empty();
         if self.troubles.as_mut().filter(is_over).is_some() {
@@ -129,14 +132,16 @@ impl SimDisk {
         }
     }
 
-    /// How many operations a fault that holds has struck; `None` if it does not hold here.
+    /// Returns the number of operations that a fault has affected, or `None` if the fault is not
+    /// active on this disk.
     pub fn fault_strikes(&self, id: FaultId) -> Option<u32> {
         let active = self.troubles.iter().flat_map(|troubles| &troubles.active);
         let mut found = active.filter(|active| active.id == id);
         found.next().map(|active| active.strikes)
     }
 
-    /// What a crash would leave now, but for its choices: the files for stale reads.
+    /// Returns a copy of the files' current contents for stale reads, after applying any pending
+    /// crash.
     fn files_now(&self) -> BTreeMap<Ino, Chunks> {
         let mut disk = self.clone();
         disk.take_back();
@@ -146,7 +151,8 @@ impl SimDisk {
             .collect()
     }
 
-    /// What operations cost, how much fits, and what a crash leaves: by the disk's own settings and all faults.
+    /// Recomputes the costs, the capacity and the crash policy from the disk's own settings and all
+    /// active faults.
     fn reckon_config(&mut self) {
         let mut config = self.standard;
         let active = self.troubles.iter().flat_map(|troubles| &troubles.active);
@@ -165,7 +171,8 @@ impl SimDisk {
         self.config = config;
     }
 
-    /// How long an operation takes under the faults that hold, which takes `span` without them.
+    /// Returns the duration of an operation under the active faults, given its normal duration
+    /// `span`.
     pub(super) fn slowed(&self, operation: Timed, span: Span) -> Span {
         let active = self.troubles.iter().flat_map(|troubles| &troubles.active);
         active.fold(span, |span, active| match active.fault.kind {
@@ -204,9 +211,9 @@ fn slow_down(config: &mut DiskConfig, operations: SlowOperations, percent: u32) 
     }
 }
 
-// What operations do.
+// These methods are called by disk operations.
 impl SimDisk {
-    /// Does the damage that is due.
+    /// Applies any damage that is due.
     #[cold]
     pub(super) fn do_damage(&mut self) {
         let due = match &mut self.troubles {
@@ -236,7 +243,7 @@ impl SimDisk {
         self.forget_troubles();
     }
 
-    /// Flips so many bits, anywhere or in one byte of each file.
+    /// Flips `bits` bits, either at random positions or in the byte at `offset` of each file.
     fn rot(&mut self, files: &[(Ino, u64)], bits: u32, offset: Option<u64>, random: &mut Stream) {
         for _ in 0..bits {
             let mask = 1 << random.below(8);
@@ -261,7 +268,8 @@ impl SimDisk {
         self.counters.stored_bytes -= before - self.inode(ino).content.len();
     }
 
-    /// What becomes of a write in trouble; `None`: what becomes of any other.
+    /// Applies the active faults to a write. Returns the write's result, or `None` if it should
+    /// proceed normally.
     #[cold]
     pub(super) fn write_in_trouble(
         &mut self,
@@ -304,7 +312,8 @@ impl SimDisk {
         Some(Ok(()))
     }
 
-    /// A sector of any file but the one where a write should have landed, by a draw.
+    /// Uses `draw` to choose a sector from any file, excluding the sector that the write was meant
+    /// for.
     fn sector_apart_from(&self, ino: Ino, offset: u64, draw: u64) -> Option<(Ino, u64)> {
         let files = self.directory.iter();
         let files: Vec<(Ino, u64)> = files
@@ -323,7 +332,7 @@ impl SimDisk {
         Some((victim, sector * SECTOR_BYTES))
     }
 
-    /// Puts bytes into a file, whatever faults hold.
+    /// Writes bytes to a file, bypassing any active faults.
     fn put(&mut self, ino: Ino, offset: u64, bytes: &[u8]) {
         if bytes.is_empty() {
             return;
@@ -341,7 +350,7 @@ impl SimDisk {
         self.counters.stored_bytes += len - before;
     }
 
-    /// Whether the next read may return other bytes than its file holds at this moment.
+    /// Returns whether the next read may return something other than the file's current contents.
     #[inline]
     pub(super) fn may_alter_reads(&self) -> bool {
         let is_stale = |it: &Active| matches!(it.fault.kind, DiskFaultKind::StaleReads(_));
@@ -349,7 +358,7 @@ impl SimDisk {
         troubles.is_some_and(|it| !it.due.is_empty() || it.active.iter().any(is_stale))
     }
 
-    /// A read in trouble waits for a stalled device, and may fail.
+    /// Applies the active faults to a read, which may wait for a stalled device or fail.
     #[cold]
     pub(super) fn read_in_trouble(&mut self, ino: Ino) -> Result<(), DiskError> {
         self.wait_out_stalls();
@@ -371,7 +380,7 @@ impl SimDisk {
         })
     }
 
-    /// Puts what blocks held once into the place of what they hold, in what was read.
+    /// Replaces some of the blocks that were read into `buffer` with their earlier contents.
     #[cold]
     pub(super) fn read_stale(&mut self, ino: Ino, offset: u64, buffer: &mut [u8]) {
         let name = std::sync::Arc::clone(&self.inode(ino).name);
@@ -399,7 +408,8 @@ impl SimDisk {
         }
     }
 
-    /// A sync in trouble may fail; `Ok`: how much it will make durable.
+    /// Applies the active faults to a sync. Returns the last change that the sync will make
+    /// durable, or an error if it fails.
     #[cold]
     pub(super) fn sync_in_trouble(&mut self, target: SyncTarget) -> Result<Sequence, DiskError> {
         self.wait_out_stalls_at_device();
@@ -435,7 +445,8 @@ impl SimDisk {
         })
     }
 
-    /// What a sync that is begun now makes durable, by the disk's own settings.
+    /// Returns the last change that would become durable if a sync started now, according to the
+    /// disk's own settings.
     pub(super) fn honestly_covered(&self) -> Sequence {
         match self.config.syncs {
             Syncs::Honest => self.sequence,
@@ -443,7 +454,8 @@ impl SimDisk {
         }
     }
 
-    /// What is dirty in the file is marked clean, and may not be read any more.
+    /// Marks the file's dirty data as clean after a failed sync. Depending on the configuration,
+    /// that data may also stop being readable.
     fn fail_sync(&mut self, ino: Ino) {
         let under_way = self.syncs.iter().filter_map(|sync| match sync.target {
             SyncTarget::File(of) if of == ino => Some(sync.covered),
@@ -481,7 +493,8 @@ impl SimDisk {
     }
 }
 
-/// The file that the `index`-th of all its units is in, and which of its own it is.
+/// Treats the units of all files as one sequence, and maps an index in that sequence to a file and
+/// an index within that file.
 fn place(files: &[(Ino, u64)], mut index: u64) -> (Ino, u64) {
     for (ino, count) in files {
         if index < *count {

@@ -1,46 +1,46 @@
-//! The table of all faults.
+//! The catalog of all faults.
 
 use super::{DiskFaultKind, Fault, SlowOperations};
 
-/// What a fault strikes.
+/// The part of the system that a fault affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Group {
-    /// What passes between nodes.
+    /// Communication between nodes.
     Links,
-    /// Nodes: their programs and machines.
+    /// The nodes' programs and machines.
     Nodes,
-    /// What nodes take for the time.
+    /// The nodes' clocks.
     Clocks,
-    /// What nodes keep.
+    /// The nodes' storage.
     Disks,
-    /// Who belongs to the cluster.
+    /// The membership of the cluster.
     Membership,
 }
 
-/// A line of the [`CATALOG`].
+/// An entry in the [`CATALOG`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct About {
     /// The fault's name in files and traces.
     pub name: &'static str,
-    /// What it strikes.
+    /// The part of the system that the fault affects.
     pub group: Group,
-    /// What it does, in one sentence.
+    /// A one-sentence description of the fault.
     pub summary: &'static str,
 }
 
-/// Makes of one table the [`CATALOG`] and the functions that find the line of a fault in it.
+/// Generates the [`CATALOG`] and the functions that look up a fault's entry, from a single table.
 macro_rules! catalog {
     ($($type:ident {
         $($group:ident { $($variant:ident $fields:tt $name:literal $summary:literal)* })*
         $(| $others:pat => $theirs:expr)?
     })*) => {
-        /// Every fault there is.
+        /// The entries for all faults.
         pub const CATALOG: &[About] = &[$($($(
             About { name: $name, group: Group::$group, summary: $summary },
         )*)*)*];
 
         $(impl $type {
-            /// Its line in the [`CATALOG`].
+            /// Returns the fault's entry in the [`CATALOG`].
             pub const fn about(&self) -> About {
                 match self {
                     $($($type::$variant $fields => About { name: $name, group: Group::$group, summary: $summary },)*)*
@@ -48,7 +48,7 @@ macro_rules! catalog {
                 }
             }
 
-            /// Its name in files and traces.
+            /// Returns the fault's name in files and traces.
             pub const fn name(&self) -> &'static str {
                 self.about().name
             }

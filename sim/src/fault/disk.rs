@@ -1,46 +1,58 @@
-//! What can go wrong with a disk, as data.
+//! Disk faults, represented as data.
 //!
-//! A disk fault holds from its injection until it is lifted, on the files of one node that its pattern names. Two kinds
-//! strike once, when the disk is next used: bits rot and files lose their end, and lifting them mends nothing. Where a
-//! fault has a [`Chance`], each operation it could strike draws from a stream of the fault's own.
+//! A disk fault is active from its injection until it is lifted, and affects the files of one node
+//! that match its pattern. Two kinds, bit rot and truncation, occur only once, when the disk is
+//! next used, and lifting them repairs nothing. If a fault has a [`Chance`], each eligible
+//! operation draws from the fault's own random stream.
 //!
 //! | kind | name in files | what programs see |
 //! |---|---|---|
-//! | [`Crashes`] | `disk-crash-state` | a crash leaves what a [`CrashPolicy`] says |
-//! | [`BitRot`] | `bit-rot` | bits are flipped, in what is durable too |
-//! | [`Truncation`] | `truncated-file` | the end of a file is gone |
-//! | [`MisdirectedWrites`] | `misdirected-write` | a write lands in another place and is reported as done |
-//! | [`LostWrites`] | `lost-write` | a write is reported as done and lands nowhere |
+//! | [`Crashes`] | `disk-crash-state` | a [`CrashPolicy`] determines what survives a crash |
+//! | [`BitRot`] | `bit-rot` | bits are flipped, even in durable data |
+//! | [`Truncation`] | `truncated-file` | the end of a file is lost |
+//! | [`MisdirectedWrites`] | `misdirected-write` | a write goes to the wrong location but reports success |
+//! | [`LostWrites`] | `lost-write` | a write reports success but is not stored |
 //! | [`StaleReads`] | `stale-read` | a block reads as it was when the fault began |
-//! | [`Full`] | `disk-full` | no space beyond a quota |
+//! | [`Full`] | `disk-full` | there is no space beyond a quota |
 //! | [`ReadErrors`], [`WriteErrors`] | `read-error`, `write-error` | the operation fails; a prefix may have been written |
-//! | [`SyncErrors`] | `sync-error` | the sync fails, what was dirty will never be durable, and a later sync succeeds |
-//! | [`LyingSyncs`] | `lying-sync` | the sync succeeds and nothing became durable |
+//! | [`SyncErrors`] | `sync-error` | the sync fails, the dirty data never becomes durable, and a later sync succeeds |
+//! | [`LyingSyncs`] | `lying-sync` | the sync succeeds but makes nothing durable |
 //! | [`Slow`] | `slow-disk`, `slow-sync` | operations take longer |
-//! | [`Stall`] | `stalled-disk` | the device answers nothing for a while |
+//! | [`Stall`] | `stalled-disk` | the device does not respond for a while |
 //!
-//! What they stand for: rot, misdirected, lost and torn writes are the storage faults of Alagappan et al.
-//! (*Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, section 2.1), who find them corrupting whole
-//! clusters from one replica.
+//! The list below describes what each fault models. Bit rot and misdirected, lost and torn writes
+//! are the storage faults studied by Alagappan et al. (*Protocol-Aware Recovery for Consensus-Based
+//! Storage*, FAST 2018, section 2.1), who found that a fault on one replica can corrupt a whole
+//! cluster.
 //!
-//! - **A crash** leaves a part of what was not durable: see [`images`](crate::disk::images).
-//! - **Bit rot**: what lies on the medium changes by itself. Bairavasundaram et al. (*An Analysis of Data Corruption in the
-//!   Storage Stack*, FAST 2008) saw it on one of 150 nearline disks in 17 months. Only a checksum finds it.
-//! - **Truncation**: the end is gone, as after a repair of the file system that gave up on damaged metadata.
-//! - **Misdirected write**: the drive writes the right bytes in the wrong place. What should have been replaced is still
-//!   there, whole and with a good checksum, and something else is overwritten: a checksum must cover the place.
-//! - **Lost write** (a phantom write): the drive reports a write as done that it never did.
-//! - **Stale read**: the drive returns an old version of a block, whole and with a good checksum. Lifted, the new one is there
-//!   again.
-//! - **Full disk**: nothing that makes a file longer succeeds. Somebody else may have filled it, and may make room again.
-//! - **Read error**: a latent sector error. The drive knows that it can't read what it wrote, and says so.
-//! - **Write error**: the write fails, and part of it may be there.
-//! - **Sync error**: ext4 and XFS mark the pages clean that they failed to write, so that the next sync has nothing to do and
-//!   succeeds (Rebello et al., *Can Applications Recover from fsync Failures?*, ATC 2020, section 3).
-//! - **Lying sync**: a drive with a volatile cache that ignores the order to flush it. Nobody can tell until the power fails.
-//! - **Slow disk**: a drive that retries, or a neighbour that takes its bandwidth. **Slow syncs** are what a full write cache
-//!   or a journal that catches up looks like.
-//! - **Stall**: the device answers nothing for a while, as when its firmware collects garbage or its controller resets.
+//! - **Crash**: only part of the data that was not durable survives. See
+//!   [`images`](crate::disk::images).
+//! - **Bit rot**: data on the medium changes spontaneously. Bairavasundaram et al. (*An Analysis of
+//!   Data Corruption in the Storage Stack*, FAST 2008) observed it on one in 150 nearline disks
+//!   over 17 months. Only a checksum can detect it.
+//! - **Truncation**: the end of a file is lost, as when a file system repair gives up on damaged
+//!   metadata.
+//! - **Misdirected write**: the drive writes the right bytes to the wrong location. The old data
+//!   remains intact with a valid checksum, and other data is overwritten. To detect this, a
+//!   checksum must also cover the location.
+//! - **Lost write** (a phantom write): the drive reports success for a write that it never
+//!   performed.
+//! - **Stale read**: the drive returns an old version of a block, intact and with a valid checksum.
+//!   The new version reappears when the fault is lifted.
+//! - **Full disk**: every operation that extends a file fails. Another program may have filled the
+//!   disk, and may free space again.
+//! - **Read error**: a latent sector error. The drive detects that it cannot read the data, and
+//!   reports an error.
+//! - **Write error**: the write fails, but part of it may have been stored.
+//! - **Sync error**: ext4 and XFS mark pages as clean after failing to write them, so the next sync
+//!   has nothing to do and succeeds (Rebello et al., *Can Applications Recover from fsync
+//!   Failures?*, ATC 2020, section 3).
+//! - **Lying sync**: a drive with a volatile cache ignores the flush command. This is undetectable
+//!   until the power fails.
+//! - **Slow disk**: the drive is retrying operations, or a neighbour is using its bandwidth. **Slow
+//!   syncs** model a full write cache or a journal that is catching up.
+//! - **Stall**: the device does not respond for a while, as when its firmware collects garbage or
+//!   its controller resets.
 //!
 //! [`Crashes`]: DiskFaultKind::Crashes
 //! [`BitRot`]: DiskFaultKind::BitRot
@@ -64,116 +76,122 @@ use crate::{CrashPolicy, NodeId, Span};
 /// A fault of one node's disk.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct DiskFault {
-    /// The node.
+    /// The node whose disk is faulty.
     pub node: NodeId,
-    /// Which of its files. The directory counts as a file called `.`. Without meaning for kinds that are about the disk
-    /// as a whole: `Crashes`, `Full`, `Slow`, `Stall`.
+    /// The affected files. The directory counts as a file named `.`. The pattern is ignored for the
+    /// kinds that affect the whole disk: `Crashes`, `Full`, `Slow` and `Stall`.
     pub files: FilePattern,
-    /// What goes wrong.
+    /// The kind of fault.
     pub kind: DiskFaultKind,
 }
 
-/// What goes wrong. See the [module](self).
+/// The kind of a disk fault. See the [module](self).
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum DiskFaultKind {
-    /// A crash leaves what this policy says, instead of what the disk's own says.
+    /// The given policy replaces the disk's own policy for determining what survives a crash.
     Crashes(CrashPolicy),
-    /// Bits flip, once.
+    /// Bits are flipped once.
     BitRot {
-        /// How many; each anywhere in the files, every bit as likely.
+        /// The number of bits to flip, each chosen uniformly from all bits of the files.
         bits: u32,
-        /// The byte that they are in, instead of anywhere; counted from 0 in each file.
+        /// The offset of the byte in which to flip the bits, counted from 0 in each file, or `None`
+        /// for any byte.
         offset: Option<u64>,
     },
-    /// Each of the files loses its end, once.
+    /// Each file is truncated once.
     Truncation {
-        /// How many bytes, or all if there are fewer.
+        /// The number of bytes to remove. A shorter file is emptied.
         bytes: u64,
     },
-    /// What is written lands on another sector of the disk's files, drawn, and where it should be is what was there
-    /// (zeros, if nothing was).
+    /// A write goes to another, randomly chosen sector of the disk's files. The intended location
+    /// keeps its old contents, or reads as zeros if it had none.
     MisdirectedWrites(Chance),
-    /// What is written lands nowhere. Where it should be is what was there (zeros, if nothing was).
+    /// A write is not stored. The intended location keeps its old contents, or reads as zeros if it
+    /// had none.
     LostWrites(Chance),
-    /// Blocks of 4 KiB read as they were when the fault began. The chance is drawn for each block of each read.
+    /// Reads return 4 KiB blocks as they were when the fault began. The probability applies
+    /// separately to each block of each read.
     StaleReads(Chance),
-    /// No space is left beyond what files took when the fault began and this much more.
+    /// The disk's capacity is limited to the space in use when the fault began, plus `free_bytes`.
     Full {
-        /// Bytes.
+        /// The free space in bytes when the fault begins.
         free_bytes: u64,
     },
     /// Reads fail.
     ReadErrors(Chance),
-    /// Writes fail. A prefix of what was to be written, drawn, is there nevertheless.
+    /// Writes fail, but a random prefix of the data is still written.
     WriteErrors(Chance),
-    /// Syncs fail, of files and of the directory. What was not durable in the file never will be, whatever is synced
-    /// later; whether it can still be read is the disk's [`FailedSync`](crate::FailedSync).
+    /// Syncs of files and of the directory fail. Data in the file that was not durable never
+    /// becomes durable, even after later syncs. The disk's [`FailedSync`](crate::FailedSync)
+    /// setting determines whether that data can still be read.
     SyncErrors(Chance),
-    /// Syncs succeed, and make nothing durable. A later honest sync does.
+    /// Syncs succeed without making anything durable. A later sync that the fault does not affect
+    /// makes the data durable.
     LyingSyncs(Chance),
     /// Operations take longer.
     Slow {
-        /// Which.
+        /// The operations that are slowed.
         operations: SlowOperations,
-        /// How long, in percent of what they take otherwise: 1,000 is ten times as long.
+        /// The duration as a percentage of the normal duration. For example, 1,000 means ten times
+        /// as long.
         percent: u32,
     },
-    /// Reads and syncs wait until this long after the fault began. What the device had begun before it finishes; writes
-    /// go to memory and don't wait.
+    /// Reads and syncs are blocked until `span` after the fault began. Operations that the device
+    /// had already started still finish. Writes go to memory and do not block.
     Stall {
-        /// How long.
+        /// The duration of the stall.
         span: Span,
     },
 }
 
-/// Which operations are slow.
+/// The operations that a slow disk affects.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum SlowOperations {
-    /// All of them.
+    /// All operations.
     All,
-    /// Only syncs, of files and of the directory.
+    /// Only syncs of files and of the directory.
     Syncs,
 }
 
-/// How often a fault strikes where it could.
+/// The rate at which a fault affects eligible operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Chance {
-    /// The chance of each operation, per million.
+    /// The probability for each operation, in parts per million.
     pub per_million: u32,
-    /// It strikes so many times and no more; `None`: as often as it likes.
+    /// The maximum number of times that the fault occurs, or `None` for no limit.
     pub count_max: Option<u32>,
 }
 
 impl Chance {
-    /// Every time.
+    /// A fault that affects every eligible operation.
     pub const ALWAYS: Self = Self {
         per_million: 1_000_000,
         count_max: None,
     };
 
-    /// The next time, and then no more.
+    /// A fault that affects only the next eligible operation.
     pub const ONCE: Self = Self {
         per_million: 1_000_000,
         count_max: Some(1),
     };
 }
 
-/// Which files, by their names: as the text says, where `*` stands for any text.
+/// A pattern for file names, in which `*` matches any text.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub struct FilePattern(Arc<str>);
 
 impl FilePattern {
-    /// The pattern that this text says.
+    /// Creates a pattern from its text.
     pub fn new(pattern: &str) -> Self {
         Self(pattern.into())
     }
 
-    /// All files.
+    /// Returns a pattern that matches all files.
     pub fn any() -> Self {
         Self::new("*")
     }
 
-    /// Whether the pattern names this file.
+    /// Returns whether the pattern matches the file name.
     pub fn matches(&self, name: &str) -> bool {
         let mut parts = self.0.split('*');
         let first = parts.next().unwrap_or_default();
@@ -206,7 +224,7 @@ impl fmt::Debug for FilePattern {
 }
 
 impl DiskFaultKind {
-    /// How often it strikes, if that is left to chance.
+    /// Returns the fault's rate, if it occurs at random.
     pub const fn chance(&self) -> Option<Chance> {
         match self {
             Self::MisdirectedWrites(chance)
@@ -220,7 +238,7 @@ impl DiskFaultKind {
         }
     }
 
-    /// Whether it is about some files of the disk, and not about the disk as a whole.
+    /// Returns whether the fault affects specific files rather than the whole disk.
     pub const fn is_about_files(&self) -> bool {
         !matches!(
             self,

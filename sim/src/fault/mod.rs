@@ -1,9 +1,10 @@
-//! Faults: what the world may do to nodes, links, clocks and disks, as data.
+//! Faults of nodes, links, clocks and disks, represented as data.
 //!
-//! One type serves files, key presses and generators alike. A fault that is injected holds until it is lifted: a
-//! crash ends with a restart, a cut with a heal, and so on ([`World::inject`](crate::World::inject),
-//! [`World::lift`](crate::World::lift)). Faults may overlap; a node is up when no crash on it is left, and a link
-//! carries messages when no cut on it is left.
+//! Scenario files, key presses and generators all use the same fault type. An injected fault stays
+//! active until it is lifted: a crash ends when the node restarts, a cut ends when the link heals,
+//! and so on ([`World::inject`](crate::World::inject), [`World::lift`](crate::World::lift)). Faults
+//! may overlap. A node is up when it has no active crash, and a link carries messages when it has
+//! no active cut.
 //!
 //! ```text
 //!   a file       a key press       a generator
@@ -12,10 +13,11 @@
 //!                   Fault ── inject ──► holds ── lift ──► over
 //! ```
 //!
-//! The [`CATALOG`] names every fault and says what it does. What faults stand for, and what they need to work, has a file
-//! for each family: [`links`], [`partition`], [`nodes`], [`clocks`] and [`disk`]. A new one is a variant at the **end** of
-//! [`Fault`] (a fault's place among the variants is part of the digest of runs that inject it), a line of the catalog, and
-//! a sentence in the chapter of its family.
+//! The [`CATALOG`] names and summarises every fault. Each family has a file that describes what its
+//! faults model and contains their supporting code: [`links`], [`partition`], [`nodes`], [`clocks`]
+//! and [`disk`]. To add a fault, add a variant at the **end** of [`Fault`], a line in the catalog,
+//! and a sentence in its family's module documentation. The variant must go last because its
+//! position is part of the digest of runs that inject it.
 
 mod catalog;
 mod clocks;
@@ -37,197 +39,213 @@ use crate::{Distribution, Kind, NodeId, Span};
 /// A fault and its target.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Fault {
-    /// The node stops at once: memory is lost, and so is what its disk had not made durable. Lifting it boots the node.
+    /// The node stops immediately, losing its memory and any disk data that is not durable. Lifting
+    /// the fault boots the node.
     Crash {
-        /// The node.
+        /// The node that crashes.
         node: NodeId,
     },
-    /// The node crashes in the `operation`-th disk operation (from 1) of the first handler from now on that gets so far.
-    /// It stays down until the fault is lifted.
+    /// The node crashes during disk operation number `operation` of the next handler that performs
+    /// at least that many operations. The node stays down until the fault is lifted.
     CrashAtDiskOperation {
-        /// The node.
+        /// The node that crashes.
         node: NodeId,
-        /// The operation, from 1.
+        /// The number of the disk operation within the handler, starting at 1.
         operation: u32,
     },
-    /// The node does nothing and does not know it: what arrives waits, timers fire late. Takes hold between handlers.
+    /// The node is suspended without being aware of it. Incoming events wait, and timers fire late.
+    /// The pause takes effect between handlers.
     Pause {
-        /// The node.
+        /// The node that is paused.
         node: NodeId,
     },
-    /// The link carries nothing.
+    /// The link carries no messages.
     Cut {
-        /// The link.
+        /// The affected link.
         link: LinkTarget,
-        /// What becomes of messages on it.
+        /// The treatment of messages in flight on the link.
         in_flight: InFlight,
     },
-    /// Nodes on different sides can't reach each other. Nodes on no side reach everybody.
+    /// Nodes on different sides cannot reach each other. A node that is not on any side can reach
+    /// all nodes.
     Partition {
-        /// The sides.
+        /// The nodes on each side.
         sides: Vec<Vec<NodeId>>,
-        /// What becomes of messages between them.
+        /// The fate of messages in flight between the sides.
         in_flight: InFlight,
     },
-    /// Every message on the link takes longer.
+    /// Every message on the link is delayed by a fixed amount.
     Delay {
-        /// The link.
+        /// The affected link.
         link: LinkTarget,
-        /// How much longer.
+        /// The additional delay.
         extra: Span,
     },
-    /// Transmissions on the link are lost with this chance, on top of the link's own.
+    /// Transmissions on the link are lost with the given probability, in addition to the link's own
+    /// loss.
     Loss {
-        /// The link.
+        /// The affected link.
         link: LinkTarget,
-        /// The chance per million.
+        /// The probability, in parts per million.
         per_million: u32,
     },
-    /// The node's wall clock is off by so much while the fault holds.
+    /// The node's wall clock is off by a fixed amount while the fault is active.
     ClockOffset {
-        /// The node.
+        /// The affected node.
         node: NodeId,
-        /// Nanoseconds ahead (negative: behind).
+        /// The offset in nanoseconds. A negative offset puts the clock behind.
         nanos: i64,
     },
-    /// The node's clocks run at another rate while the fault holds, on top of their own drift.
+    /// The node's clocks run at a different rate while the fault is active, in addition to their
+    /// own drift.
     ClockDrift {
-        /// The node.
+        /// The affected node.
         node: NodeId,
-        /// Parts per million faster (negative: slower; above -1,000,000).
+        /// The change in rate, in parts per million. A negative value slows the clocks, and must be
+        /// above -1,000,000.
         ppm: i32,
     },
-    /// Something is wrong with a node's disk.
+    /// A node's disk is faulty.
     Disk(DiskFault),
-    /// Every message on the link takes longer by a time of its own.
+    /// Each message on the link is delayed by a separately sampled amount.
     Jitter {
-        /// The link.
+        /// The affected link.
         link: LinkTarget,
-        /// How much longer.
+        /// The distribution of the additional delay.
         extra: Distribution,
     },
-    /// Datagrams on the link arrive twice with this chance, on top of the link's own.
+    /// Datagrams on the link are duplicated with the given probability, in addition to the link's
+    /// own duplication.
     Duplicate {
-        /// The link.
+        /// The affected link.
         link: LinkTarget,
-        /// The chance per million.
+        /// The probability, in parts per million.
         per_million: u32,
     },
-    /// Messages on the link are held back with this chance, on top of the link's own.
+    /// Messages on the link are held back with the given probability, in addition to the link's own
+    /// reordering.
     Reorder {
-        /// The link.
+        /// The affected link.
         link: LinkTarget,
-        /// The chance per million.
+        /// The probability, in parts per million.
         per_million: u32,
-        /// How much longer one travels that is held back. Of several faults and the link's own, the longest holds.
+        /// The additional delay of a message that is held back. The longest delay among the active
+        /// faults and the link's own setting applies.
         by: Span,
     },
-    /// Transmissions on the link are damaged with this chance, on top of the link's own.
+    /// Transmissions on the link are corrupted with the given probability, in addition to the
+    /// link's own corruption.
     Corrupt {
-        /// The link.
+        /// The affected link.
         link: LinkTarget,
-        /// The chance per million.
+        /// The probability, in parts per million.
         per_million: u32,
     },
-    /// The link carries no more than this. Of several limits the lowest holds.
+    /// The link's bandwidth is limited. If there are several limits, the lowest applies.
     RateLimit {
-        /// The link.
+        /// The affected link.
         link: LinkTarget,
-        /// How much, and how much may wait.
+        /// The bandwidth and the queue size.
         rate: Rate,
     },
-    /// What a message meets on the link is with this chance what the one before it met: what is drawn comes in bursts.
-    /// Of several correlations the strongest holds.
+    /// With the given probability, a message on the link experiences the same conditions as the
+    /// previous message, so that random effects come in bursts. If several such faults are active,
+    /// the strongest correlation applies.
     Bursts {
-        /// The link.
+        /// The affected link.
         link: LinkTarget,
-        /// The chance per million.
+        /// The correlation, as a probability in parts per million.
         correlation_per_million: u32,
     },
-    /// The node crashes right after the `number`-th message of this kind that it sends from now on.
-    /// It stays down until the fault is lifted.
+    /// The node crashes immediately after sending the `number`-th message of this kind, counting
+    /// from when the fault is injected. The node stays down until the fault is lifted.
     CrashAfterSend {
-        /// The node.
+        /// The node that crashes.
         node: NodeId,
-        /// The kind of message; `None`: any.
+        /// The kind of message, or `None` for any kind.
         message: Option<Kind>,
-        /// How many-th, from 1.
+        /// The number of the message that triggers the crash, starting at 1.
         number: u32,
     },
-    /// The node crashes right after the `number`-th note of this kind that it makes from now on.
-    /// It stays down until the fault is lifted.
+    /// The node crashes immediately after recording the `number`-th note of this kind, counting
+    /// from when the fault is injected. The node stays down until the fault is lifted.
     CrashAfterNote {
-        /// The node.
+        /// The node that crashes.
         node: NodeId,
-        /// The kind of note; `None`: any.
+        /// The kind of note, or `None` for any kind.
         note: Option<Kind>,
-        /// How many-th, from 1.
+        /// The number of the message that triggers the crash, starting at 1.
         number: u32,
     },
-    /// All nodes of a place crash at one instant. Lifting it boots them.
+    /// All nodes of a site crash at the same instant. Lifting the fault boots them.
     SiteDown {
-        /// The nodes.
+        /// The nodes of the site.
         nodes: Vec<NodeId>,
     },
-    /// Every handler of the node takes so many times its service time. Several such faults multiply.
+    /// The service time of every handler on the node is multiplied by a factor. If several such
+    /// faults are active, their factors are multiplied together.
     Slow {
-        /// The node.
+        /// The affected node.
         node: NodeId,
-        /// How many times, at least 1.
+        /// The factor, which must be at least 1.
         factor: u32,
     },
-    /// The node crashes and its disk is gone. Lifting it boots a new one with an empty disk.
+    /// The node crashes and loses its disk. Lifting the fault boots a replacement with an empty
+    /// disk.
     Replace {
-        /// The node.
+        /// The node that is replaced.
         node: NodeId,
     },
-    /// The node does not belong to the cluster: it has left, or has not joined yet. Lifting it lets it join.
+    /// The node is not part of the cluster, because it has left or has not joined yet. Lifting the
+    /// fault lets it join.
     Leave {
-        /// The node.
+        /// The absent node.
         node: NodeId,
     },
-    /// The node's wall clock steps, once. Lifting it does not step back.
+    /// The node's wall clock steps once. Lifting the fault does not undo the step.
     ClockJump {
-        /// The node.
+        /// The affected node.
         node: NodeId,
-        /// Nanoseconds ahead (negative: back).
+        /// The size of the step in nanoseconds. A negative value steps the clock back.
         nanos: i64,
     },
-    /// The node's wall clock jumps and jumps back, over and over. Of several such faults the latest holds.
+    /// The node's wall clock repeatedly jumps by a fixed amount and then jumps back. If there are
+    /// several such faults, the latest applies.
     ClockStrobe {
-        /// The node.
+        /// The affected node.
         node: NodeId,
-        /// How far it jumps, in nanoseconds (negative: back).
+        /// The size of the jump in nanoseconds. A negative value jumps backwards.
         nanos: i64,
-        /// How long it stays on either side, more than nothing.
+        /// The time between jumps, which must be greater than zero.
         every: Span,
     },
-    /// The node's wall clock stands still.
+    /// The node's wall clock stops.
     ClockFreeze {
-        /// The node.
+        /// The affected node.
         node: NodeId,
     },
-    /// Some nodes can't reach some others.
+    /// Some nodes cannot reach some other nodes.
     Unreachable {
-        /// Who does not reach whom.
+        /// The barriers that specify which nodes cannot reach which.
         barriers: Vec<Barrier>,
-        /// What becomes of messages between them.
+        /// The fate of messages in flight across the barriers.
         in_flight: InFlight,
     },
-    /// A partition by the name of its shape. What holds is what [`resolve`](Fault::resolve) makes of it.
+    /// A partition specified by its shape. [`resolve`](Fault::resolve) converts it into the fault
+    /// that takes effect.
     PartitionShape {
-        /// The shape.
+        /// The shape of the partition.
         shape: PartitionShape,
-        /// The nodes, in their order. All others reach everybody.
+        /// The nodes to partition, in order. All other nodes can reach every node.
         nodes: Vec<NodeId>,
-        /// Whether their order is drawn.
+        /// Whether the order of the nodes is randomised.
         shuffled: bool,
-        /// What becomes of messages between them.
+        /// The treatment of messages in flight across the partition.
         in_flight: InFlight,
     },
 }
 
-/// The pattern of all faults that strike a link.
+/// Expands to a pattern that matches every fault that targets a link.
 macro_rules! on_link {
     ($link:ident) => {
         Self::Cut { $link, .. }
@@ -243,7 +261,7 @@ macro_rules! on_link {
 }
 
 impl Fault {
-    /// The nodes it is about.
+    /// Returns the nodes that the fault involves.
     pub fn nodes(&self) -> Vec<NodeId> {
         match self {
             Self::Crash { node }
@@ -271,7 +289,7 @@ impl Fault {
         }
     }
 
-    /// The link it strikes, where it strikes one.
+    /// Returns the link that the fault targets, if it targets one.
     pub const fn link(&self) -> Option<&LinkTarget> {
         match self {
             on_link!(link) => Some(link),
@@ -279,7 +297,8 @@ impl Fault {
         }
     }
 
-    /// The same, to aim it at another link.
+    /// Returns a mutable reference to the link that the fault targets, so that the fault can be
+    /// retargeted.
     pub const fn link_mut(&mut self) -> Option<&mut LinkTarget> {
         match self {
             on_link!(link) => Some(link),
@@ -287,7 +306,7 @@ impl Fault {
         }
     }
 
-    /// The chance in it, if there is one.
+    /// Returns the fault's probability, if it has one.
     pub(crate) const fn chance_per_million(&self) -> Option<u32> {
         match self {
             Self::Loss { per_million, .. }
@@ -302,12 +321,13 @@ impl Fault {
         }
     }
 
-    /// Whether it changes what passes between nodes.
+    /// Returns whether the fault affects communication between nodes.
     pub fn touches_links(&self) -> bool {
         self.about().group == Group::Links
     }
 
-    /// Whether it cuts the way from one node to another.
+    /// Returns how in-flight messages are treated if the fault cuts the path from `from` to `to`,
+    /// and `None` otherwise.
     pub fn cuts(&self, from: NodeId, to: NodeId) -> Option<InFlight> {
         match self {
             Self::Cut { link, in_flight } => link.covers(from, to).then_some(*in_flight),
@@ -322,10 +342,11 @@ impl Fault {
         }
     }
 
-    /// Adds what it does to the way from one node to another. (Jitter is drawn where messages pass.)
+    /// Updates `effect` with this fault's effect on messages sent from `from` to `to`. Jitter is
+    /// not included, because it is sampled as each message is sent.
     pub(crate) fn add_to(&self, from: NodeId, to: NodeId, effect: &mut LinkEffect) {
         match self.cuts(from, to) {
-            // Where one cut loses messages and another holds them, they are lost.
+            // If one cut drops messages and another holds them, the messages are dropped.
             Some(InFlight::Lost) => effect.cut = Some(InFlight::Lost),
             Some(InFlight::Held) => effect.cut = effect.cut.or(Some(InFlight::Held)),
             None => {}

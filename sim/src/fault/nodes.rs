@@ -1,32 +1,39 @@
-//! Faults of nodes, and of who belongs to the cluster.
+//! Node faults and membership faults.
 //!
-//! - **Crash**: power fails, and comes back when the fault is lifted. Memory is lost, and of the disk what was not durable.
-//! - **Crash at a disk operation**, inside a handler: the place where what was written and what was said part ways.
-//! - **Crash right after a send**: the message is out, and its sender is gone before it could do what should have followed.
-//!   The node dies at the very instant at which the order was given: the order is carried out, none after it is, and no disk
-//!   operation after it happens. So an acknowledgement leaves and the sync behind it never comes.
-//! - **Crash right after a note**, in the same way: at a marked meaning, such as the moment at which a follower has caught up.
-//! - **A whole site goes down**: power, cooling, a fire. Everything there crashes at one instant, and comes back together. (A
-//!   site that is cut off is a partition.)
-//! - **Pause**: a long collection of garbage, or a virtual machine that is moved. The node does not know that it slept.
-//! - **A slow node** does everything, and takes its time. Worse than one that is down, since nobody looks for another. Its
-//!   service time is multiplied; what its disk and its links take is theirs. (A client has no service time of its own in
-//!   scenario files, and can't be slow.)
-//! - **Replacement**: the machine is gone for good, disk and all, and another takes its name. It has to get everything from
-//!   the others; what only the old one had is lost.
-//! - **Membership**: a node that is described and does not belong to the cluster, since it has left or has not joined yet. One
-//!   that leaves takes its disk along, and brings it when it joins again, with what was durable on it: data of the past, if
-//!   others have gone on meanwhile. Who counts as a member is the protocol's business; this is the machine alone.
+//! - **Crash**: the power fails, and returns when the fault is lifted. The node loses its memory
+//!   and any disk data that was not durable.
+//! - **Crash at a disk operation**: the node crashes inside a handler, where what it has written
+//!   and what it has told other nodes can diverge.
+//! - **Crash right after a send**: the message leaves, but its sender dies before it can take the
+//!   next step. The node crashes at the instant of the send order. That order is carried out, but
+//!   no later order or disk operation is. For example, an acknowledgement can leave without the
+//!   sync that follows it.
+//! - **Crash right after a note**: the node crashes in the same way at a marked event, such as the
+//!   moment when a follower has caught up.
+//! - **Site outage**: a power failure, cooling failure or fire crashes all nodes of a site at the
+//!   same instant, and they return together. A site that is merely cut off is a partition.
+//! - **Pause**: this models a long garbage collection or the migration of a virtual machine. The
+//!   node is unaware that it was paused.
+//! - **Slow node**: the node does all its work, but slowly. This is worse than a node that is down,
+//!   because no other node takes over. Only its service time is multiplied, not the latency of its
+//!   disk or links. In scenario files, a client has no service time and so cannot be slowed.
+//! - **Replacement**: the machine and its disk are permanently lost, and a new machine takes its
+//!   name. The new machine must fetch all data from the other nodes. Data that only the old machine
+//!   had is lost.
+//! - **Membership**: a configured node is not part of the cluster, because it has left or has not
+//!   joined yet. A node that leaves keeps its disk, and rejoins with the durable data on it, which
+//!   is stale if the other nodes have moved on. This fault affects only the machine. The protocol
+//!   decides which nodes count as members.
 
 use crate::context::Action;
 use crate::{Datum, Fault, FaultId, Kind, NodeId, Process, Span};
 
-/// Which orders a trap waits for.
+/// The kinds of action that trigger a pending crash.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Bait {
-    /// Messages, of one kind or of any.
+    /// Sending a message of the given kind, or of any kind.
     Send(Option<Kind>),
-    /// Notes, of one kind or of any.
+    /// Recording a note of the given kind, or of any kind.
     Note(Option<Kind>),
 }
 
@@ -41,12 +48,14 @@ impl Bait {
     }
 }
 
-/// The crashes that a node's orders will set off.
+/// The pending crashes that a node's actions will trigger.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Trap {
-    /// How many orders each still lets pass, and its own.
+    /// Each armed crash, with its trigger and the number of matching actions remaining, including
+    /// the action that causes the crash.
     armed: Vec<(FaultId, Bait, u32)>,
-    /// Which one was set off in the running handler, and where in it.
+    /// The crash that the current handler triggered, and the elapsed time in the handler at that
+    /// point.
     sprung: Option<(FaultId, Span)>,
 }
 
@@ -55,7 +64,7 @@ impl Trap {
         self.armed.push((fault, bait, number));
     }
 
-    /// Takes a crash back. Says whether none is left.
+    /// Cancels a pending crash. Returns whether no crashes remain armed.
     pub(crate) fn disarm(&mut self, fault: FaultId) -> bool {
         self.armed.retain(|(id, ..)| *id != fault);
         self.armed.is_empty()
@@ -65,19 +74,20 @@ impl Trap {
         self.sprung
     }
 
-    /// The crash has happened. Says whether none is left.
+    /// Disarms the crash that has just occurred. Returns whether no crashes remain armed.
     pub(crate) fn reset(&mut self) -> bool {
         let sprung = self.sprung.take();
         sprung.is_none_or(|(fault, _)| self.disarm(fault)) && self.armed.is_empty()
     }
 
-    /// An order is given; says whether it sets off a crash.
+    /// Checks an action against the armed crashes. Returns whether a crash has been triggered.
     pub(crate) fn sees<P: Process>(&mut self, action: &Action<P>, elapsed: Span) -> bool {
         for (fault, bait, left) in &mut self.armed {
             if !bait.is(action) {
                 continue;
             }
-            // Of two that are due at once, the second is due with the next order: this one was lost in the crash.
+            // If two crashes are due on the same action, only the first fires. The second fires on
+            // the next matching action.
             match *left {
                 0 | 1 => {
                     self.sprung.get_or_insert((*fault, elapsed));
@@ -89,7 +99,7 @@ impl Trap {
     }
 }
 
-/// The service time of a node while these faults hold: factors multiply.
+/// Returns a node's service time, multiplied by the factors of all active `Slow` faults on it.
 pub(crate) fn service_time<'a>(
     own: Span,
     node: NodeId,

@@ -1,75 +1,83 @@
-//! Partitions: who can't reach whom, by sides, by any relation, or by the name of a shape.
+//! Network partitions, specified by sides, by an arbitrary reachability relation, or by a named
+//! shape.
 //!
-//! **Sides**: the nodes fall into sides that can't reach each other. A node on no side reaches everybody, and is a bridge.
+//! **Sides**: the nodes are divided into sides that cannot reach each other. A node that is not on
+//! any side can reach all nodes, and acts as a bridge.
 //!
-//! **Any relation** of who can't reach whom, by hand: a list of [`Barrier`]s, each one way, from all of some nodes to all of
-//! others. It need not be symmetric (one hears and is not heard) nor transitive (both reach a third and not each other),
-//! and networks are neither: Alquraan et al. (*An Analysis of Network-Partitioning Failures in Cloud Systems*, OSDI 2018)
-//! found partial and one-way partitions in a third of the failures that they looked at.
+//! **Arbitrary relations**: a list of [`Barrier`]s specifies which nodes cannot reach which. Each
+//! barrier blocks one direction between two sets of nodes. The relation need not be symmetric (a
+//! node may receive but be unable to send) or transitive (two nodes may reach a third but not each
+//! other). Real networks are neither: Alquraan et al. (*An Analysis of Network-Partitioning
+//! Failures in Cloud Systems*, OSDI 2018) found partial and one-way partitions in a third of the
+//! failures that they studied.
 //!
-//! **Shapes**, for any number of nodes: what they are is worked out when the fault begins.
+//! **Shapes**: a shape works for any number of nodes, and is resolved to a concrete partition when
+//! the fault begins.
 //!
 //! ```text
 //!  halves          a b | c d e      isolated-node   a | b c d e      non-transitive   a ✗ e, both reach the rest
 //!  majority-       a b c | d e      minority-third  a | b c d e      one-way          a b ──✗──► c d e
 //!  minority                         bridge          a b | c d, and e sees both
-//!  majorities-ring  each node hears a majority, and no two the same: those next to it in a ring
-//!  chosen           those who were chosen when it begins | all others
+//!  majorities-ring  each node receives from a different majority: its neighbours in a ring
+//!  chosen           the nodes chosen when the fault begins | all others
 //! ```
 //!
-//! Nodes are taken in the order in which they are listed, or in one that is drawn from a stream named after the fault
-//! (`fault/3`), by the run's seed. Of these, the shapes of Jepsen's nemeses are `halves`, `isolated-node`, `bridge` and
-//! `majorities-ring`. Whom `chosen` sets apart is said by whoever injects it, as who plays a part in a
-//! protocol is not known here ([`Fault::resolve`]).
+//! Nodes are taken in the listed order, or shuffled with a random stream that is derived from the
+//! run's seed and named after the fault (`fault/3`). The shapes `halves`, `isolated-node`, `bridge`
+//! and `majorities-ring` come from Jepsen's nemeses. The code that injects a `chosen` partition
+//! supplies the nodes to isolate, because this crate does not know their roles in the protocol
+//! ([`Fault::resolve`]).
 
 use crate::{Fault, FaultError, InFlight, NodeId, Seed, Stream};
 
-/// What no message passes, in one direction.
+/// A one-way block on all messages from one set of nodes to another.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Barrier {
-    /// None of these
+    /// The senders whose messages are blocked.
     pub from: Vec<NodeId>,
-    /// reaches any of these.
+    /// The receivers that those senders cannot reach.
     pub to: Vec<NodeId>,
 }
 
-/// Whether two nodes are on different sides.
+/// Returns whether two nodes are on different sides.
 pub(super) fn is_parted(sides: &[Vec<NodeId>], from: NodeId, to: NodeId) -> bool {
     let side_of = |node| sides.iter().position(|side| side.contains(&node));
     side_of(from).zip(side_of(to)).is_some_and(|(a, b)| a != b)
 }
 
-/// Whether some barrier stands between two nodes. No node is cut off from itself.
+/// Returns whether any barrier blocks messages from `from` to `to`. A node is never cut off from
+/// itself.
 pub(super) fn is_barred(barriers: &[Barrier], from: NodeId, to: NodeId) -> bool {
     let between = |it: &Barrier| it.from.contains(&from) && it.to.contains(&to);
     from != to && barriers.iter().any(between)
 }
 
-/// How nodes fall apart.
+/// The pattern in which a partition divides the nodes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum PartitionShape {
-    /// Two halves; of an odd number the second is the greater.
+    /// Two halves. With an odd number of nodes, the second half is larger.
     Halves,
-    /// The first, and all others.
+    /// The first node, separated from all others.
     IsolatedNode,
-    /// The smallest majority, and the rest.
+    /// The smallest majority, separated from the rest.
     MajorityMinority,
-    /// Less than a third (but one at least), and the rest: what a protocol that tolerates such losses must survive.
+    /// A group of fewer than a third of the nodes (but at least one), separated from the rest. A
+    /// protocol that tolerates the loss of that many nodes must survive this partition.
     MinorityThird,
-    /// Two halves that can't reach each other, and the last node, which both reach.
+    /// Two halves that cannot reach each other, but can both reach the last node.
     Bridge,
-    /// In a ring, each node hears the majority around it and nobody else.
+    /// A ring in which each node receives messages only from the majority around it.
     MajoritiesRing,
-    /// Those that were chosen by whoever injects it, and all others.
+    /// The nodes chosen when the fault is injected, separated from all others.
     Chosen,
-    /// The first and the last can't reach each other, and everybody else reaches both.
+    /// The first and last nodes cannot reach each other, but all other nodes can reach both.
     NonTransitive,
-    /// The first half can't reach the second, which reaches the first.
+    /// The first half cannot reach the second half, but the second can reach the first.
     OneWay,
 }
 
 impl PartitionShape {
-    /// All of them, with their names.
+    /// All shapes, with their names.
     pub const ALL: &'static [(&'static str, Self)] = &[
         ("halves", Self::Halves),
         ("isolated-node", Self::IsolatedNode),
@@ -82,13 +90,13 @@ impl PartitionShape {
         ("one-way", Self::OneWay),
     ];
 
-    /// Its name in files.
+    /// Returns the shape's name in scenario files.
     pub fn name(self) -> &'static str {
         let named = Self::ALL.iter().find(|(_, shape)| *shape == self);
         named.expect("every shape has a name").0
     }
 
-    /// How many nodes it takes at least.
+    /// Returns the minimum number of nodes that the shape needs.
     pub const fn nodes_min(self) -> usize {
         match self {
             Self::Bridge | Self::MajoritiesRing | Self::NonTransitive => 3,
@@ -96,7 +104,7 @@ impl PartitionShape {
         }
     }
 
-    /// The fault that it is for these nodes, in this order.
+    /// Returns the concrete fault for this shape, applied to `nodes` in the given order.
     fn of(self, nodes: &[NodeId], chosen: &[NodeId], in_flight: InFlight) -> Fault {
         let count = nodes.len();
         let two = |sides: (&[NodeId], &[NodeId])| Fault::Partition {
@@ -131,13 +139,15 @@ impl PartitionShape {
     }
 }
 
-/// For each node a barrier to it from all but the majority around it.
+/// Returns one barrier per node, which blocks messages to it from all nodes except the majority
+/// around it.
 fn ring(nodes: &[NodeId]) -> Vec<Barrier> {
     let count = nodes.len();
     let majority = count / 2 + 1;
     let before = (majority - 1) / 2;
     let barrier = |place: usize| {
-        // Of an even majority one more stands behind it than before it.
+        // If the majority has an even size, it includes one more node after this node than before
+        // it.
         let heard = |other: usize| (other + count + before - place) % count < majority;
         let unheard = (0..count).filter(|other| !heard(*other));
         Barrier {
@@ -149,11 +159,13 @@ fn ring(nodes: &[NodeId]) -> Vec<Barrier> {
 }
 
 impl Fault {
-    /// The fault as it will hold: a partition that is named by its shape becomes the one that it is for its nodes. `number`
-    /// is the fault's, for drawing their order; `chosen` are those whom [`PartitionShape::Chosen`] sets apart. Any other fault is what it is.
+    /// Resolves a partition that is specified by its shape into a concrete partition of its nodes,
+    /// and returns any other fault unchanged. `number` is the fault's number, which is used to
+    /// shuffle the nodes. `chosen` lists the nodes that [`PartitionShape::Chosen`] isolates.
     ///
     /// # Errors
-    /// When there are too few nodes for the shape, or nobody is chosen, or everybody is.
+    /// Returns an error if there are too few nodes for the shape, or if a `chosen` partition
+    /// selects none or all of the nodes.
     pub fn resolve(self, seed: Seed, number: u32, chosen: &[NodeId]) -> Result<Self, FaultError> {
         let Self::PartitionShape {
             shape,
@@ -179,7 +191,7 @@ impl Fault {
         Ok(shape.of(&nodes, chosen, in_flight))
     }
 
-    /// A partition of one node from these others.
+    /// Returns a partition that separates `node` from `others`.
     pub fn isolate(
         node: NodeId,
         others: impl IntoIterator<Item = NodeId>,

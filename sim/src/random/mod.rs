@@ -1,8 +1,9 @@
-//! Randomness: one root seed, and nothing else.
+//! Randomness, all of which derives from one root seed.
 //!
-//! A run must be the same run every time, and still be the same run *elsewhere* when one thing about it is changed:
-//! a shrunk reproducer, a what-if, a second arm of an experiment. A single generator can't do that, since every draw
-//! shifts all that follow. So nothing here is shared; there are two kinds of draw.
+//! A run must be the same every time. When one aspect of a run is changed, as in a shrunk
+//! reproducer, a what-if analysis or the second arm of an experiment, *everything else* must stay
+//! the same. A single generator cannot provide this, because each draw shifts all later draws. This
+//! module therefore has no shared generator, and provides two kinds of draw instead.
 //!
 //! ```text
 //!                      Seed
@@ -15,20 +16,24 @@
 //!     owns it draws in order     └─ path ──► cause of what this event causes
 //! ```
 //!
-//! - **A [`Stream`] belongs to one name.** Nodes, clients, workloads and fault generators draw from streams of their
-//!   own, in the order of their own program. One more draw by `client/alice` shifts alice's later draws and nobody else's;
-//!   a node that joins gets a stream by its name, not by its index, so it shifts nobody either.
-//! - **The [`fate`] of an event is drawn from its path**, and there is no sequence at all: what a message meets hangs on
-//!   which event caused it, on its receiver, and on how many-th order to that receiver it was. A world with a million
-//!   links keeps no generator for any of them, and when an operation is removed, exactly the fates of what it caused go.
+//! - **A [`Stream`] belongs to one name.** Nodes, clients, workloads and fault generators each draw
+//!   from their own stream, in their own program order. An extra draw by `client/alice` shifts only
+//!   alice's later draws. A joining node's stream is identified by its name rather than its index,
+//!   so it does not shift any other stream either.
+//! - **An event's [`fate`] is derived from its path**, with no sequence at all. A message's fate
+//!   depends on the event that caused it, its receiver, and its position among the orders to that
+//!   receiver. A world with a million links needs no generator for any of them. Removing an
+//!   operation removes only the fates of the events that it caused.
 //!
-//! What still shifts: a node that sends one message more to the same receiver in one handler moves the later
-//! ones of that handler one place up; and of course a message that arrives at another time may meet another state.
+//! Some draws can still shift. If a handler sends an extra message to a receiver, the handler's
+//! later messages to that receiver each move by one position. A message that arrives at a different
+//! time may also find its receiver in a different state.
 //!
-//! [`Distribution`] and [`Zipf`] turn draws into spans and ranks with arithmetic that is the same on every platform, and
-//! does not change with the versions of a random-number crate: neither `rand`'s ranges nor its shuffle is used.
+//! [`Distribution`] and [`Zipf`] turn random draws into durations and ranks. Their arithmetic is
+//! the same on every platform. It is also independent of the version of any random-number crate,
+//! because they use neither `rand`'s ranges nor its shuffle.
 //!
-//! Draws are for simulation. Nothing here is fit for keys or secrets.
+//! These draws are for simulation only, and are not suitable for keys or secrets.
 
 mod distribution;
 mod normal;

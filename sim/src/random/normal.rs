@@ -1,9 +1,10 @@
-//! The normal distribution, by `libm` alone: Rust's own float functions call the platform's library, and two platforms
-//! round differently.
+//! The normal distribution, computed with `libm` alone. Rust's own float functions call the
+//! platform's library, and platforms round differently.
 
-/// The value below which a standard normal variable falls with probability `p`, which must lie between 0 and 1, ends
-/// left out. Good to about 16 digits: algorithm AS 241, routine PPND16 (M. J. Wichura, *The Percentage Points of the
-/// Normal Distribution*, Applied Statistics 37, 1988).
+/// Returns the value below which a standard normal variable falls with probability `p`, which must
+/// be strictly between 0 and 1. The result is accurate to about 16 digits. This is algorithm AS
+/// 241, routine PPND16 (M. J. Wichura, *The Percentage Points of the Normal Distribution*, Applied
+/// Statistics 37, 1988).
 pub(super) fn quantile(p: f64) -> f64 {
     let centred = p - 0.5;
     if centred.abs() <= 0.425 {
@@ -20,18 +21,18 @@ pub(super) fn quantile(p: f64) -> f64 {
     if centred < 0.0 { -distance } else { distance }
 }
 
-/// The probability that a standard normal variable is at most `x`.
+/// Returns the probability that a standard normal variable is at most `x`.
 pub(super) fn cumulative(x: f64) -> f64 {
     0.5 * libm::erfc(-x * std::f64::consts::FRAC_1_SQRT_2)
 }
 
-/// The density of a standard normal variable at `x`.
+/// Returns the density of a standard normal variable at `x`.
 pub(super) fn density(x: f64) -> f64 {
     const ONE_OVER_ROOT_TWO_PI: f64 = 0.398_942_280_401_432_7;
     ONE_OVER_ROOT_TWO_PI * libm::exp(-0.5 * x * x)
 }
 
-/// Two polynomials of degree 7, lowest coefficient first.
+/// A ratio of two polynomials of degree 7, with the lowest-order coefficient first.
 struct Ratio {
     above: [f64; 8],
     below: [f64; 8],
@@ -45,7 +46,7 @@ fn ratio(of: &Ratio, x: f64) -> f64 {
     polynomial(&of.above) / polynomial(&of.below)
 }
 
-// The coefficients as published; some have more digits than an f64 holds.
+// The coefficients are given as published, so some have more digits than an `f64` holds.
 #[allow(clippy::excessive_precision)]
 const CENTRE: Ratio = Ratio {
     above: [
@@ -122,7 +123,7 @@ const FAR_TAIL: Ratio = Ratio {
 mod tests {
     use super::*;
 
-    /// The values Wichura gives for checking PPND16, and the classic two-sided 5 %.
+    /// Checks the test values that Wichura gives for PPND16, and the classic two-sided 5% quantile.
     #[test]
     fn published_quantiles_come_out() {
         for (p, expected) in [

@@ -1,58 +1,63 @@
-//! The fate of an event, drawn from the path that led to it.
+//! The random draws that determine an event's outcome (its *fate*), derived from the causal path
+//! that led to the event.
 
 use super::Seed;
 use super::philox::philox4x64;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-/// The other half of Philox's key, so that these draws share nothing with any other use of the seed.
+/// The second half of the Philox key, which keeps these draws independent of any other use of the
+/// seed.
 const DOMAIN: u64 = u64::from_be_bytes(*b"seedpath");
 
-/// Where in the causal graph of a run something happened: a hash of its cause's path, of whom it concerns, and of
-/// how many-th of its kind it was.
+/// The position of an event in a run's causal graph. It is a hash of three things: the path of the
+/// event that caused it, its receiver, and its ordinal among events of its kind.
 ///
-/// Two paths of one run collide with the chance of any 64-bit hash (about 1 in 40 million in a run of a million
-/// events); then two events share a fate, which is no error.
+/// Like any 64-bit hashes, two paths in a run can collide, with a probability of about 1 in 40
+/// million for a run of a million events. The two events then share the same random draws, which is
+/// harmless.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct PathKey(pub u64);
 
 impl PathKey {
-    /// The path of something that comes from outside the run and has a name: the 17th request of `client/alice`, the
-    /// second boot of `node/n2`. It does not hang on the seed; the [`fate`]s drawn from it do.
+    /// Returns the path of a named event that originates outside the run, such as the 17th request
+    /// of `client/alice` or the second boot of `node/n2`. The path does not depend on the seed, but
+    /// the [`fate`]s derived from it do.
     #[inline]
     pub fn of_name(name: &str, ordinal: u64) -> Self {
         Self(xxh3_64_with_seed(name.as_bytes(), ordinal))
     }
 }
 
-/// What a fate is drawn for. Each purpose has draws of its own under one path.
+/// The purpose for which a `Fate` is drawn. Each purpose has independent draws for the same path.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Purpose {
-    /// A message on its way.
+    /// A message in flight.
     Message,
-    /// The n-th (from 1) transmission again of a message that the link lost.
+    /// The n-th retransmission of a message that the link lost, starting at 1.
     Retransmit(u32),
     /// A timer that was set.
     Timer,
-    /// A sync that was ordered and not waited for.
+    /// An asynchronous sync.
     Sync,
-    /// A request that a client was given.
+    /// A request given to a client.
     Request,
-    /// A node that starts.
+    /// The boot of a node.
     Boot,
-    /// The operation of a node on its disk.
+    /// A node's disk operation.
     Disk,
-    /// What else a link does to a message: whether it is doubled, damaged, held back.
+    /// A link's other effects on a message, namely duplication, corruption and reordering.
     Line,
-    /// How much longer a fault makes a message travel.
+    /// The additional delay that a jitter fault gives a message.
     Jitter,
-    /// A copy of a message that the network makes.
+    /// A duplicate of a message, created by the network.
     Copy,
-    /// The bits by which the n-th (from 0) transmission of a message is damaged.
+    /// The bits that are flipped in the n-th transmission of a message, starting at 0.
     Damage(u32),
 }
 
 impl Purpose {
-    /// The purpose as a word of the counter. These numbers decide what every run does: they must not change.
+    /// Returns the purpose as one word of the Philox counter. These numbers determine the outcome
+    /// of every run, and must not change.
     #[inline]
     const fn word(self) -> u64 {
         match self {
@@ -71,39 +76,43 @@ impl Purpose {
     }
 }
 
-/// Four independent draws that decide what becomes of one event.
+/// Four independent draws that determine the outcome of one event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Fate([u64; 4]);
 
 impl Fate {
-    /// The event's own path, from which the fates of what it causes are drawn.
+    /// Returns the event's own path, which is used to derive the `Fate` of each event that it
+    /// causes.
     #[inline]
     pub const fn path(&self) -> PathKey {
         PathKey(self.0[0])
     }
 
-    /// The draw for how long it takes: [`Distribution::sample`](super::Distribution::sample)'s first.
+    /// Returns the draw for the event's delay, which is the first argument of
+    /// [`Distribution::sample`](super::Distribution::sample).
     #[inline]
     pub const fn delay(&self) -> u64 {
         self.0[1]
     }
 
-    /// The draw for whether it is lost: see [`happens`].
+    /// Returns the draw that decides whether the event is lost. See [`happens`].
     #[inline]
     pub const fn loss(&self) -> u64 {
         self.0[2]
     }
 
-    /// One more draw: [`Distribution::sample`](super::Distribution::sample)'s second.
+    /// Returns a spare draw, which is the second argument of
+    /// [`Distribution::sample`](super::Distribution::sample).
     #[inline]
     pub const fn spare(&self) -> u64 {
         self.0[3]
     }
 }
 
-/// The fate of the `ordinal`-th thing (from 0) that `cause` did to `receiver` for `purpose`.
+/// Returns the random draws for the `ordinal`-th event (counting from 0) that `cause` produced for
+/// `receiver` with the given `purpose`.
 ///
-/// It hangs on these values alone, so nothing else in the run can shift it.
+/// The result depends only on these arguments, so nothing else in the run can change it.
 #[inline]
 pub fn fate(seed: Seed, cause: PathKey, receiver: u32, ordinal: u32, purpose: Purpose) -> Fate {
     let whom = (u64::from(receiver) << 32) | u64::from(ordinal);
@@ -113,10 +122,11 @@ pub fn fate(seed: Seed, cause: PathKey, receiver: u32, ordinal: u32, purpose: Pu
     ))
 }
 
-/// Whether something with a chance of `per_million` happens, by `draw`. At 0 it never does, from 1,000,000 on always.
+/// Uses `draw` to decide whether an event with a probability of `per_million` occurs. It never
+/// occurs at 0, and always occurs at 1,000,000 or more.
 #[inline]
 pub const fn happens(per_million: u32, draw: u64) -> bool {
-    // The draw as a number below a million, by multiplication.
+    // Multiplication scales the draw to a number below a million.
     ((draw as u128 * 1_000_000) >> 64) < per_million as u128
 }
 
@@ -125,7 +135,8 @@ mod tests {
     use super::*;
     use std::collections::{BTreeMap, BTreeSet};
 
-    /// Seeds promise the same run for ever: if these numbers change, every pinned run of every user does.
+    /// Checks that the values of `Fate` never change. A seed must always produce the same run, and
+    /// a change here would alter every user's pinned runs.
     #[test]
     fn fates_are_pinned() {
         let request = PathKey::of_name("client/alice", 17);
@@ -183,7 +194,8 @@ mod tests {
         assert_eq!(draws.len(), fates.len() * 4);
     }
 
-    /// Requests that spread through a cluster: each is forwarded to every node, which forwards it once more.
+    /// Returns the `Fate` of each message as requests spread through a cluster. Each request is
+    /// forwarded to every node, and each node forwards it once more.
     fn fates_of(seed: Seed, requests: &[(&str, u64)]) -> BTreeMap<(String, u64, u32, u32), Fate> {
         let mut fates = BTreeMap::new();
         for &(client, number) in requests {
@@ -221,7 +233,8 @@ mod tests {
         assert!(happens(1, 0));
         let draws = (0..100_000).map(|n| fate(Seed(9), PathKey(n), 0, 0, Purpose::Message).loss());
         let count = draws.filter(|&draw| happens(250_000, draw)).count();
-        // Five standard deviations of a binomial with 100,000 trials at one quarter are 685.
+        // For a binomial with 100,000 trials and a probability of one quarter, five standard
+        // deviations are 685.
         assert!(count.abs_diff(25_000) < 685, "{count} of 100,000");
     }
 }

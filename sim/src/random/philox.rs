@@ -1,14 +1,14 @@
-//! Philox4x64-10: a random function of a counter, with no state to keep.
+//! Philox4x64-10, a stateless generator that computes random numbers from a counter.
 //!
-//! Salmon, Moraes, Dror and Shaw, *Parallel Random Numbers: As Easy as 1, 2, 3* (SC'11). It passes BigCrush, and two
-//! counters that differ in one bit give unrelated draws, which is all that [`path`](super::path) asks of it. It is not
-//! a cipher, and nothing here is a secret.
+//! See Salmon, Moraes, Dror and Shaw, *Parallel Random Numbers: As Easy as 1, 2, 3* (SC'11). It
+//! passes BigCrush, and counters that differ in one bit give unrelated draws, which is all that
+//! [`path`](super::path) requires. It is not a cipher, and is not used for secrets.
 
 const MULTIPLIERS: [u64; 2] = [0xD2E7_470E_E14C_6C93, 0xCA5A_8263_9512_1157];
 const KEY_STEPS: [u64; 2] = [0x9E37_79B9_7F4A_7C15, 0xBB67_AE85_84CA_A73B];
 const ROUNDS: usize = 10;
 
-/// Four 64-bit draws for `counter` under `key`.
+/// Returns four 64-bit draws for `counter` and `key`.
 #[inline]
 pub(super) fn philox4x64(mut counter: [u64; 4], mut key: [u64; 2]) -> [u64; 4] {
     for round in 0..ROUNDS {
@@ -28,7 +28,7 @@ pub(super) fn philox4x64(mut counter: [u64; 4], mut key: [u64; 2]) -> [u64; 4] {
     counter
 }
 
-/// The high and the low half of a product.
+/// Returns the high and low halves of the 128-bit product.
 #[inline]
 fn multiply(a: u64, b: u64) -> (u64, u64) {
     let product = u128::from(a) * u128::from(b);
@@ -39,7 +39,8 @@ fn multiply(a: u64, b: u64) -> (u64, u64) {
 mod tests {
     use super::*;
 
-    /// The lines `philox4x64 10` of `tests/kat_vectors` in the authors' Random123 library.
+    /// Checks the `philox4x64 10` test vectors from `tests/kat_vectors` in the authors' Random123
+    /// library.
     #[test]
     fn the_published_known_answers_come_out() {
         assert_eq!(

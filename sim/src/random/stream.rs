@@ -1,4 +1,4 @@
-//! Named streams.
+//! Named random streams.
 
 use super::{Distribution, happens};
 use crate::Span;
@@ -6,22 +6,23 @@ use rand_chacha::ChaCha8Rng;
 use rand_core::{Rng, SeedableRng};
 use std::fmt;
 
-/// The root of everything random in a run.
+/// The root seed from which all randomness in a run is derived.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Seed(pub u64);
 
-/// Prints the number, as it is given to a program.
+/// Prints the seed as a plain number, in the form that a program accepts.
 impl fmt::Display for Seed {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         self.0.fmt(f)
     }
 }
 
-/// A stream of random numbers that belongs to one name; no other name's draws shift it.
+/// A named stream of random numbers, which is unaffected by draws from other streams.
 ///
-/// It is the ChaCha8 stream whose 32-byte key is the seed (8 bytes), the XXH3 128-bit hash of the name (16 bytes),
-/// both little-endian, and 8 zeros. What is kept is that key and how many draws were made; the generator with its
-/// blocks is made at the first draw and not copied by `clone`, so a fork pays for those streams alone that it draws from.
+/// It is a ChaCha8 stream whose 32-byte key consists of the seed (8 bytes), the XXH3 128-bit hash
+/// of the name (16 bytes), both little-endian, and 8 zero bytes. The stream stores the key and the
+/// number of draws so far. The generator is created at the first draw and is not copied by `clone`,
+/// so a fork pays only for the streams that it uses.
 pub struct Stream {
     seed: Seed,
     name_hash: u128,
@@ -30,7 +31,7 @@ pub struct Stream {
 }
 
 impl Stream {
-    /// The stream called `name` under `seed`.
+    /// Creates the stream called `name` for `seed`.
     pub fn named(seed: Seed, name: &str) -> Self {
         Self {
             seed,
@@ -40,12 +41,12 @@ impl Stream {
         }
     }
 
-    /// How many 64-bit draws were made so far.
+    /// Returns the number of 64-bit draws made so far.
     pub fn drawn(&self) -> u64 {
         self.drawn
     }
 
-    /// The next 64 random bits.
+    /// Returns the next 64 random bits.
     #[inline]
     pub fn next_u64(&mut self) -> u64 {
         if self.generator.is_none() {
@@ -58,33 +59,38 @@ impl Stream {
         generator.next_u64()
     }
 
-    /// A number below `bound` (at least 1), every one as likely, from one draw by multiplication (the bias is below 2⁻⁶⁴ × bound).
+    /// Returns a uniformly distributed number below `bound`, which must be at least 1. Uses one
+    /// draw, scaled by multiplication, with a bias below 2⁻⁶⁴ × `bound`.
     #[inline]
     pub fn below(&mut self, bound: u64) -> u64 {
         assert!(bound > 0, "nothing is below 0");
         ((u128::from(self.next_u64()) * u128::from(bound)) >> 64) as u64
     }
 
-    /// Whether something with a chance of `per_million` happens. Always one draw, also at 0 and at 1,000,000.
+    /// Returns `true` with a probability of `per_million` in a million. Always uses one draw, even
+    /// at 0 and at 1,000,000.
     #[inline]
     pub fn chance_per_million(&mut self, per_million: u32) -> bool {
         happens(per_million, self.next_u64())
     }
 
-    /// A span from `low` to `high` (at least `low`), both included, every one as likely; one draw.
+    /// Returns a uniformly distributed span from `low` to `high` inclusive, using one draw. `high`
+    /// must be at least `low`.
     pub fn uniform(&mut self, low: Span, high: Span) -> Span {
         assert!(low <= high, "no span lies between {low} and {high}");
         let width = u128::from(high.saturating_sub(low).as_nanos()) + 1;
         low + Span::from_nanos(((u128::from(self.next_u64()) * width) >> 64) as u64)
     }
 
-    /// A span of `distribution`. Always two draws, whatever the distribution needs.
+    /// Samples a span from `distribution`. Always uses two draws, regardless of how many the
+    /// distribution needs.
     pub fn sample(&mut self, distribution: &Distribution) -> Span {
         let draw = self.next_u64();
         distribution.sample(draw, self.next_u64())
     }
 
-    /// One of `items`, every one as likely, by one draw; `None` where there are none, and no draw.
+    /// Returns a uniformly chosen element of `items`, using one draw. Returns `None` without a draw
+    /// if `items` is empty.
     pub fn pick<'a, T>(&mut self, items: &'a [T]) -> Option<&'a T> {
         if items.is_empty() {
             return None;
@@ -92,7 +98,8 @@ impl Stream {
         Some(&items[self.below(items.len() as u64) as usize])
     }
 
-    /// Brings `items` into a random order, every one as likely (Fisher and Yates), by one draw fewer than there are items.
+    /// Shuffles `items` uniformly with the Fisher–Yates algorithm, using one draw fewer than the
+    /// number of items.
     pub fn shuffle<T>(&mut self, items: &mut [T]) {
         for last in (1..items.len()).rev() {
             let other = self.below(last as u64 + 1) as usize;
@@ -106,14 +113,14 @@ impl Stream {
         key[..8].copy_from_slice(&self.seed.0.to_le_bytes());
         key[8..24].copy_from_slice(&self.name_hash.to_le_bytes());
         let mut generator = ChaCha8Rng::from_seed(key);
-        // A position counts 32-bit words.
+        // The generator's position counts 32-bit words.
         generator.set_word_pos(u128::from(self.drawn) * 2);
         self.generator = Some(Box::new(generator));
     }
 }
 
 impl Clone for Stream {
-    /// A stream at the same place: both go on with the same numbers.
+    /// Returns a stream at the same position, which will produce the same numbers.
     fn clone(&self) -> Self {
         Self {
             generator: None,
@@ -136,7 +143,8 @@ impl fmt::Debug for Stream {
 mod tests {
     use super::*;
 
-    /// The first draws of a stream must never change: if they do, so does every pinned run of every user.
+    /// Checks that the first draws of a stream never change. A change would alter every user's
+    /// pinned runs.
     #[test]
     fn streams_are_pinned() {
         let mut alice = Stream::named(Seed(1), "client/alice");
@@ -191,7 +199,8 @@ mod tests {
             *counts.entry(items).or_insert(0_u32) += 1;
         }
         assert_eq!(counts.len(), 24);
-        // Chi-square with 23 degrees of freedom exceeds 65 with a chance below 1 in 100,000.
+        // A chi-square variable with 23 degrees of freedom exceeds 65 with a probability below 1 in
+        // 100,000.
         let chi_square: f64 = counts
             .values()
             .map(|&count| (f64::from(count) - 1_000.0) * (f64::from(count) - 1_000.0) / 1_000.0)

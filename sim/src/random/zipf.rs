@@ -1,49 +1,53 @@
-//! Zipf's law: how often users ask for the most popular key, the second, and so on.
+//! Zipf's law, which models how often users request the most popular key, the second most popular,
+//! and so on.
 
 use super::Stream;
 
-/// Ranks from 0 to `count` - 1, where the chance of rank `k` is in proportion to 1/(k+1)^`exponent`.
+/// A distribution of ranks from 0 to `count` - 1, in which the probability of rank `k` is
+/// proportional to 1/(k+1)^`exponent`.
 ///
-/// At an exponent of 0 all ranks are as likely; at 0.99 (the default of YCSB) the first of a million ranks gets about
-/// one draw in 15. Sampled by rejection-inversion: W. Hörmann and G. Derflinger, *Rejection-inversion to
-/// generate variates from monotone discrete distributions*, ACM TOMACS 6 (1996). It needs no table, whatever the count,
-/// and fewer than 1.2 draws a sample on average.
+/// With an exponent of 0, all ranks are equally likely. With 0.99, the YCSB default, the first of a
+/// million ranks gets about one sample in 15. Sampling uses rejection-inversion (W. Hörmann and G.
+/// Derflinger, *Rejection-inversion to generate variates from monotone discrete distributions*, ACM
+/// TOMACS 6, 1996). It needs no table for any count, and averages fewer than 1.2 draws per sample.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Zipf {
     count: u64,
     exponent: f64,
-    /// The integral of the law's smooth form up to 1.5, less the first rank's weight, and up to `count` + 0.5.
+    /// The integral of the continuous weight function up to 1.5, minus the first rank's weight.
+    /// `integral_high` is the integral up to `count` + 0.5.
     integral_low: f64,
     integral_high: f64,
-    /// How far below its rank a value may lie and still be accepted without looking closer.
+    /// The threshold for fast acceptance. A sampled value that is at most this far below its rank
+    /// is accepted without the exact test.
     shortcut: f64,
 }
 
-/// Why the parameters make no Zipf distribution.
+/// The reason why parameters do not define a Zipf distribution.
 #[derive(Clone, Debug, PartialEq, thiserror::Error)]
 pub enum ZipfError {
-    /// There is nothing to choose from, or more than floats can tell apart.
+    /// The count is zero, or too large for floats to distinguish the ranks.
     #[error("count is {got}, expected 1 to {}", Zipf::COUNT_MAX)]
     Count {
-        /// What it is.
+        /// The invalid count.
         got: u64,
     },
-    /// The exponent is no number that makes sense.
+    /// The exponent is out of range or not a number.
     #[error("exponent is {got}, expected 0 to {}", Zipf::EXPONENT_MAX)]
     Exponent {
-        /// What it is.
+        /// The invalid exponent.
         got: f64,
     },
 }
 
 impl Zipf {
-    /// The greatest count.
+    /// The maximum count.
     pub const COUNT_MAX: u64 = 1 << 40;
-    /// The greatest exponent; at 20 the second rank gets one draw in a million already.
+    /// The maximum exponent. At 20, the second rank already gets only one sample in a million.
     pub const EXPONENT_MAX: f64 = 20.0;
 
-    /// The law for `count` ranks (1 to [`COUNT_MAX`](Self::COUNT_MAX)) with `exponent` (0 to
-    /// [`EXPONENT_MAX`](Self::EXPONENT_MAX)).
+    /// Creates a distribution with `count` ranks (1 to [`COUNT_MAX`](Self::COUNT_MAX)) and the
+    /// given `exponent` (0 to [`EXPONENT_MAX`](Self::EXPONENT_MAX)).
     pub fn new(count: u64, exponent: f64) -> Result<Self, ZipfError> {
         if !(1..=Self::COUNT_MAX).contains(&count) {
             return Err(ZipfError::Count { got: count });
@@ -61,12 +65,12 @@ impl Zipf {
         })
     }
 
-    /// How many ranks there are.
+    /// Returns the number of ranks.
     pub fn count(&self) -> u64 {
         self.count
     }
 
-    /// A rank, from 0 (the most popular); one draw or more.
+    /// Samples a rank, where 0 is the most popular. Uses one or more draws.
     pub fn sample(&self, stream: &mut Stream) -> u64 {
         loop {
             let share = ((stream.next_u64() >> 12) as f64 + 0.5) / (1_u64 << 52) as f64;
@@ -82,25 +86,27 @@ impl Zipf {
     }
 }
 
-/// The weight of rank `x` (from 1 here): x^-exponent.
+/// Returns x^-exponent, the weight of rank `x`. Ranks start at 1 here.
 fn weight(exponent: f64, x: f64) -> f64 {
     libm::exp(-exponent * libm::log(x))
 }
 
-/// The integral of [`weight`] from 1 to `x`: (x^(1-exponent) - 1) / (1-exponent), or ln x at an exponent of 1.
+/// Returns the integral of [`weight`] from 1 to `x`, which is (x^(1-exponent) - 1) / (1-exponent),
+/// or ln x if the exponent is 1.
 fn integral(exponent: f64, x: f64) -> f64 {
     let log = libm::log(x);
     let power = (1.0 - exponent) * log;
     if power.abs() > 1e-8 {
         return libm::expm1(power) / power * log;
     }
-    // The series of the same near 0, where the quotient is 0/0.
+    // Near 0 the quotient approaches 0/0, so use its series expansion.
     log * (1.0 + power / 2.0 * (1.0 + power / 3.0))
 }
 
-/// The `x` up to which [`integral`] is `area`.
+/// Returns the `x` for which [`integral`] equals `area`.
 fn integral_inverse(exponent: f64, area: f64) -> f64 {
-    // Rounding may carry the argument of the logarithm below its least value, where the law ends anyway.
+    // Rounding can push the logarithm's argument below its minimum, which is where the distribution
+    // ends anyway.
     let power = (area * (1.0 - exponent)).max(-1.0);
     if power.abs() > 1e-8 {
         return libm::exp(libm::log1p(power) / power * area);
@@ -113,7 +119,7 @@ mod tests {
     use super::*;
     use crate::Seed;
 
-    /// The exact chances of all ranks.
+    /// Returns the exact probabilities of all ranks.
     fn chances(count: u64, exponent: f64) -> Vec<f64> {
         let weights: Vec<f64> = (1..=count)
             .map(|k| libm::pow(k as f64, -exponent))
@@ -122,7 +128,8 @@ mod tests {
         weights.iter().map(|weight| weight / total).collect()
     }
 
-    /// Pearson's chi-square over the ranks that are expected at least 10 times, the rest in one class.
+    /// Checks the rank frequencies with Pearson's chi-square test. Ranks that are expected fewer
+    /// than 10 times are pooled in one class.
     #[test]
     fn ranks_come_as_often_as_the_law_says() {
         for (count, exponent) in [
@@ -158,7 +165,8 @@ mod tests {
                     (rest_count - rest_expected) * (rest_count - rest_expected) / rest_expected;
                 classes += 1;
             }
-            // A chi-square variable has the mean of its degrees of freedom and twice that as variance: five deviations.
+            // A chi-square variable's mean equals its degrees of freedom, and its variance is twice
+            // that. Allow five standard deviations.
             let freedom = f64::from(classes - 1);
             let bound = freedom + 5.0 * libm::sqrt(2.0 * freedom) + 1e-9;
             assert!(
@@ -184,7 +192,7 @@ mod tests {
             .map(|_| wide.sample(&mut stream) as f64 / 1e4)
             .sum::<f64>();
         let middle = Zipf::COUNT_MAX as f64 / 2.0;
-        // Five standard errors of a uniform mean.
+        // Allow five standard errors of the mean of a uniform distribution.
         assert!((mean - middle).abs() < 5.0 * Zipf::COUNT_MAX as f64 / libm::sqrt(12.0 * 1e4));
         let steep = Zipf::new(Zipf::COUNT_MAX, Zipf::EXPONENT_MAX).unwrap();
         assert!((0..1_000).all(|_| steep.sample(&mut stream) <= 1));

@@ -1,8 +1,9 @@
-//! The digest: 64 bits that stand for everything that happened, in order.
+//! The digest, a 64-bit hash of all events of a run in order.
 //!
-//! Two runs with one digest did the same. It is made from fixed-width words by folded multiplication (the mixing step
-//! of wyhash), never from memory as a platform lays it out: `usize` and `isize` are widened to 64 bits and bytes are
-//! read in little-endian order, so that a 32-bit host (wasm) gets the same number as a 64-bit one.
+//! Two runs with the same digest behaved identically. The digest is computed from fixed-width words
+//! by folded multiplication (the mixing step of wyhash), and never depends on a platform's memory
+//! layout. `usize` and `isize` are widened to 64 bits and bytes are read in little-endian order, so
+//! a 32-bit host (wasm) gets the same digest as a 64-bit host.
 
 use std::hash::{Hash, Hasher};
 
@@ -20,23 +21,23 @@ fn fold(a: u64, b: u64) -> u64 {
 pub struct Digest(u64);
 
 impl Digest {
-    /// The digest of nothing.
+    /// The digest of an empty sequence.
     pub const EMPTY: Self = Self(SECRET_B);
 
-    /// Takes in two words.
+    /// Mixes two words into the digest.
     #[inline]
     pub fn absorb(&mut self, first: u64, second: u64) {
         self.0 =
             fold(self.0 ^ first ^ SECRET_A, second ^ SECRET_B).wrapping_add(self.0.rotate_left(23));
     }
 
-    /// The digest so far.
+    /// Returns the current value of the digest.
     pub const fn value(self) -> u64 {
         self.0
     }
 }
 
-/// The hash of one datum, the same on every platform.
+/// Returns a hash of `datum` that is the same on every platform.
 #[inline]
 pub fn stable_hash<T: Hash>(datum: &T) -> u64 {
     let mut hasher = StableHasher(SECRET_A);
@@ -44,7 +45,8 @@ pub fn stable_hash<T: Hash>(datum: &T) -> u64 {
     hasher.finish()
 }
 
-/// A [`Hasher`] whose result depends on the values alone: see the [module](self).
+/// A [`Hasher`] whose result depends only on the values hashed. See the [module](self)
+/// documentation.
 struct StableHasher(u64);
 
 impl StableHasher {

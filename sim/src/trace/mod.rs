@@ -1,11 +1,13 @@
-//! The trace: everything that happened, each event with the one that caused it.
+//! The trace, which records every event together with the event that caused it.
 //!
-//! Every send, delivery, drop, timer, sync, crash, fault, request, reply and note is one [`Record`] of 40 bytes. The
-//! records form a causal graph, and all pictures and stories are drawn from it. Payloads are not kept: who wants them
-//! runs the same seed and schedule again with an [`Observer`](crate::Observer) that listens.
+//! Every send, delivery, drop, timer, sync, crash, fault, request, reply and note is one [`Record`]
+//! of 40 bytes. The records form a causal graph, from which all diagrams and narratives are
+//! derived. Payloads are not stored. To see them, rerun the same seed and schedule with an
+//! [`Observer`](crate::Observer).
 //!
-//! Records are numbered from 1 in the order in which they happened and are kept in frozen chunks, which forks share.
-//! How much is kept is the [`TraceLevel`]; the digest is the same at every level that makes one.
+//! Records are numbered from 1 in the order in which they occurred, and are stored in immutable
+//! chunks that forks share. The [`TraceLevel`] determines how much is stored. The digest is the
+//! same at every level that computes one.
 
 mod digest;
 mod record;
@@ -15,17 +17,17 @@ pub use record::{DropReason, Record, RecordKind, ReplyKind};
 
 use crate::{ChunkedVec, EventId, Instant, Kind};
 
-/// How much of a run is kept.
+/// How much of a run's trace is stored.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum TraceLevel {
-    /// Nothing, not even the digest. For measuring.
+    /// Nothing is stored, not even the digest. This level is for performance measurements.
     Off,
-    /// The digest alone.
+    /// Only the digest is stored.
     #[default]
     Digest,
-    /// The digest, and at least so many of the latest records.
+    /// The digest and at least this many of the latest records are stored.
     Ring(u32),
-    /// The digest and every record.
+    /// The digest and all records are stored.
     Full,
 }
 
@@ -35,7 +37,7 @@ pub struct Trace {
     level: TraceLevel,
     digest: Digest,
     count: u64,
-    /// The record of event n stands at n - 1.
+    /// The stored records. The record of event n is at index n - 1.
     records: ChunkedVec<Record>,
     kinds: Vec<Kind>,
 }
@@ -51,13 +53,13 @@ impl Trace {
         }
     }
 
-    /// Whether data must be hashed for the digest.
+    /// Returns whether data must be hashed for the digest.
     #[inline]
     pub(crate) fn wants_hashes(&self) -> bool {
         self.level != TraceLevel::Off
     }
 
-    /// Adds a record. `hash` stands for the datum it is about, `kind` is the datum's.
+    /// Adds a record. `hash` and `kind` describe the `Datum` that the record refers to.
     #[inline]
     pub(crate) fn push(&mut self, mut record: Record, kind: Kind, hash: u64) -> EventId {
         self.count += 1;
@@ -75,8 +77,9 @@ impl Trace {
         EventId(self.count)
     }
 
-    /// The number of a kind in this trace's table. A protocol has a dozen or two, so a linear search is best; nearly
-    /// always it finds the very same words, and need not read them.
+    /// Returns the index of `kind` in this trace's table. A protocol has only one or two dozen
+    /// kinds, so a linear search is best. The search nearly always matches on the string pointer,
+    /// without comparing the text.
     #[inline]
     fn intern(&mut self, kind: Kind) -> u16 {
         match self.kinds.iter().position(|k| std::ptr::eq(k.0, kind.0)) {
@@ -103,42 +106,43 @@ impl Trace {
         }
     }
 
-    /// How much is kept.
+    /// Returns the trace level.
     #[inline]
     pub fn level(&self) -> TraceLevel {
         self.level
     }
 
-    /// How many events there were, kept or not.
+    /// Returns the number of events so far, including those whose records are not stored.
     #[inline]
     pub fn count(&self) -> u64 {
         self.count
     }
 
-    /// The digest of all events; `None` when the level is [`TraceLevel::Off`].
+    /// Returns the digest of all events, or `None` if the level is [`TraceLevel::Off`].
     pub fn digest(&self) -> Option<u64> {
         (self.level != TraceLevel::Off).then_some(self.digest.value())
     }
 
-    /// The record of an event, where it is kept.
+    /// Returns the record of an event, if it is stored.
     pub fn get(&self, event: EventId) -> Option<&Record> {
         self.records
             .get(usize::try_from(event.0.checked_sub(1)?).ok()?)
     }
 
-    /// The records that are kept, from event `from` on, with their numbers.
+    /// Returns the stored records starting at event `from`, with their numbers.
     pub fn records(&self, from: EventId) -> impl DoubleEndedIterator<Item = (EventId, &Record)> {
         let first = (from.0.saturating_sub(1) as usize).max(self.records.first_kept());
         let numbers = first..self.records.len();
         numbers.filter_map(|index| Some((EventId(index as u64 + 1), self.records.get(index)?)))
     }
 
-    /// The first event at or after `at` among those that are kept.
+    /// Returns the first stored event at or after `at`.
     pub fn first_at(&self, at: Instant) -> EventId {
         EventId(self.records.partition_point(|record| record.at < at) as u64 + 1)
     }
 
-    /// The kind of the datum that a record is about: a message's for sends, deliveries and drops, and so on.
+    /// Returns the kind of the datum that a record refers to, such as the message's kind for a
+    /// send, delivery or drop.
     pub fn kind_of(&self, record: &Record) -> Kind {
         self.kinds
             .get(usize::from(record.label))

@@ -1,50 +1,58 @@
-//! One event of the trace.
+//! The record of a single event in the trace.
 
 use crate::{EventId, Instant, NodeId};
 
-/// What an event was. Numbers are part of the digest and never change their meaning.
+/// The kind of an event. The numeric values are included in the digest, so their meanings never
+/// change.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum RecordKind {
-    /// A node began to boot. `detail`: its incarnation.
+    /// A node began to boot. `detail` is its incarnation.
     Boot = 1,
-    /// A message was handed to the network. `peer`: the receiver; `detail`: when it leaves, in nanoseconds.
+    /// A message was handed to the network. `peer` is the receiver, and `detail` is the departure
+    /// time in nanoseconds.
     Send = 2,
-    /// A message was handled. `peer`: the sender; `detail`: its size in bytes.
+    /// A message was handled. `peer` is the sender, and `detail` is the message's size in bytes.
     Deliver = 3,
-    /// A message was lost. `node`: the receiver; `peer`: the sender; `detail`: a [`DropReason`].
+    /// A message was lost. `node` is the receiver, `peer` is the sender, and `detail` is a
+    /// [`DropReason`].
     Drop = 4,
-    /// A timer fired. `detail`: its number.
+    /// A timer fired. `detail` is the timer's number.
     Timer = 5,
-    /// A sync completed. `detail`: its ticket.
+    /// A sync completed. `detail` is its ticket.
     Synced = 6,
-    /// A user asked. `detail`: the request's number.
+    /// A user submitted a request. `detail` is the request's number.
     Invoke = 7,
-    /// A request was handled by the node. `detail`: the request's number.
+    /// The node handled a request. `detail` is the request's number.
     Request = 8,
-    /// A request was answered. `peer`: a [`ReplyKind`] as a number; `detail`: the request's number.
+    /// A request was answered. `peer` is a [`ReplyKind`] as a number, and `detail` is the request's
+    /// number.
     Reply = 9,
-    /// A node marked a meaning.
+    /// A node recorded a note.
     Note = 10,
-    /// A node crashed. `detail`: the instant, in nanoseconds; it may lie ahead, at the end of the handler it fell in.
+    /// A node crashed. `detail` is the time of the crash in nanoseconds. This may be later than the
+    /// record's own time if the crash interrupts a running handler.
     Crash = 11,
-    /// A process stopped itself. `detail`: as for a crash.
+    /// A process halted itself. `detail` is the same as for a crash.
     Halt = 12,
-    /// A fault was injected, or a node had another switched off (which the cause tells). `node`: the first it touches; `detail`: the
-    /// fault's number.
+    /// A fault was injected, or one node powered off another. The event's cause distinguishes the
+    /// two cases. `node` is the first affected node, and `detail` is the fault's number.
     Fault = 13,
-    /// A fault was lifted, or power came back by itself. `node` and `detail` as for [`RecordKind::Fault`].
+    /// A fault was lifted, or power returned automatically. `node` and `detail` are the same as for
+    /// [`RecordKind::Fault`].
     Lift = 14,
-    /// A message waits for a cut to be lifted. `node`: the receiver; `peer`: the sender.
+    /// A message is being held until a cut is lifted. `node` is the receiver, and `peer` is the
+    /// sender.
     Hold = 15,
-    /// A node went on after a pause.
+    /// A node resumed after a pause.
     Resume = 16,
-    /// A message was damaged on its way, and no checksum saw it. `node`: the receiver; `peer`: the sender.
+    /// A message was corrupted in transit, and no checksum detected the corruption. `node` is the
+    /// receiver, and `peer` is the sender.
     Damage = 17,
 }
 
 impl RecordKind {
-    /// A short stable name.
+    /// Returns a short, stable name for the kind.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Boot => "boot",
@@ -68,31 +76,31 @@ impl RecordKind {
     }
 }
 
-/// Why a message was lost.
+/// The reason why a message was lost.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 #[repr(u8)]
 pub enum DropReason {
-    /// The network lost it (a datagram), or gave up sending it again (a connection).
+    /// The network lost a datagram, or a connection stopped retransmitting the message.
     Loss = 1,
     /// The link was cut.
     Cut = 2,
     /// The receiver was down.
     ReceiverDown = 3,
-    /// The receiver crashed, and its connections with it, while the message was on its way.
+    /// The receiver crashed while the message was in flight, which reset the connection.
     ConnectionReset = 4,
     /// The receiver's inbox was full.
     InboxFull = 5,
     /// The sender crashed before the message had left.
     Unsent = 6,
-    /// The receiver crashed while the message waited in its inbox.
+    /// The receiver crashed while the message was waiting in its inbox.
     Unhandled = 7,
-    /// It was damaged on its way, and the transport's checksum saw it.
+    /// The message was corrupted in transit, and the transport's checksum detected the corruption.
     Corrupted = 8,
-    /// The queue in front of a link of limited rate was full.
+    /// The queue of a rate-limited link was full.
     QueueFull = 9,
 }
 
-/// All reasons in words, in the order of their numbers.
+/// The description of each reason, in numerical order.
 const REASONS: [(DropReason, &str); 9] = [
     (DropReason::Loss, "lost"),
     (DropReason::Cut, "link cut"),
@@ -109,12 +117,12 @@ const REASONS: [(DropReason, &str); 9] = [
 ];
 
 impl DropReason {
-    /// The reason in words.
+    /// Returns a description of the reason.
     pub const fn name(self) -> &'static str {
         REASONS[self as usize - 1].1
     }
 
-    /// The reason with this number in a record's `detail`.
+    /// Returns the reason that a record's `detail` encodes.
     pub const fn from_detail(detail: u64) -> Option<Self> {
         match detail {
             1..=9 => Some(REASONS[detail as usize - 1].0),
@@ -123,39 +131,41 @@ impl DropReason {
     }
 }
 
-/// How a request was answered.
+/// The kind of outcome reported for a request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[repr(u8)]
 pub enum ReplyKind {
-    /// It happened.
+    /// The request succeeded.
     Ok = 0,
-    /// It surely did not.
+    /// The request definitely had no effect.
     Fail = 1,
-    /// Nobody knows.
+    /// The outcome is unknown.
     Info = 2,
 }
 
-/// One event: 40 bytes. What `peer` and `detail` mean depends on the [`RecordKind`].
+/// The 40-byte record of one event. The meanings of `peer` and `detail` depend on the
+/// [`RecordKind`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Record {
-    /// When the world came to it. Records are in this order.
+    /// The time at which the world processed the event. Records are ordered by this time.
     pub at: Instant,
-    /// The event that caused it.
+    /// The event that caused this event.
     pub cause: EventId,
-    /// See [`RecordKind`].
+    /// A value whose meaning depends on the [`RecordKind`].
     pub detail: u64,
-    /// The node it happened at.
+    /// The node at which the event happened.
     pub node: NodeId,
-    /// The other node, where there is one.
+    /// The other node involved, if any.
     pub peer: NodeId,
-    /// The number of the datum's kind: [`Trace::kind_of`](super::Trace::kind_of) names it.
+    /// The index of the kind of the event's `Datum`. [`Trace::kind_of`](super::Trace::kind_of)
+    /// resolves it to a name.
     pub(super) label: u16,
-    /// What it was.
+    /// The kind of event.
     pub kind: RecordKind,
 }
 
 impl Record {
-    /// A record without a peer or detail.
+    /// Creates a record without a peer or detail.
     #[inline]
     pub(crate) fn new(kind: RecordKind, at: Instant, node: NodeId, cause: EventId) -> Self {
         Self {
@@ -169,13 +179,13 @@ impl Record {
         }
     }
 
-    /// With `detail`.
+    /// Returns the record with `detail` set.
     #[inline]
     pub(crate) fn detail(self, detail: u64) -> Self {
         Self { detail, ..self }
     }
 
-    /// With `peer`.
+    /// Returns the record with `peer` set.
     #[inline]
     pub(crate) fn peer(self, peer: NodeId) -> Self {
         Self { peer, ..self }

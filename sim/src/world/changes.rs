@@ -1,7 +1,9 @@
-//! Changes to a running world from outside: new links, new configurations, and the fates of messages in flight.
+//! External changes to a running world, such as replacing links or configurations and intercepting
+//! messages in flight.
 //!
-//! A [schedule](crate::schedule) decides a message's fate when it is sent. The methods here act later, so everything that was
-//! recorded before them stays the same. The event loop calls none of them.
+//! A [schedule](crate::schedule) decides a message's fate when it is sent. The methods in this
+//! module act later, so everything recorded before they are called is unchanged. The event loop
+//! never calls them.
 
 use std::sync::Arc;
 
@@ -10,19 +12,20 @@ use super::{NodeSpec, Pending, World};
 use crate::trace::{DropReason, Record, RecordKind};
 use crate::{Datum, EventId, Instant, Kind, NetworkSpec, NodeId, Observer, Process, Span};
 
-/// What to do with a message in flight.
+/// An action to apply to a message in flight.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum MessageAction {
-    /// It arrives this much later. On a connection, later messages wait behind it.
+    /// Delays the message by the given time. On a connection, later messages wait behind it.
     Hold(Span),
-    /// It is lost, even on a connection.
+    /// Drops the message, even on a connection.
     Drop,
-    /// It arrives at once, or as soon as it has left its sender and the earlier messages on its connection have arrived.
+    /// Delivers the message as soon as it has left its sender and the earlier messages on its
+    /// connection have arrived.
     DeliverNow,
 }
 
 impl<P: Process> World<P> {
-    /// Records a note about `node` whose cause is outside the world.
+    /// Records an externally caused note about `node`.
     pub fn annotate(
         &mut self,
         node: NodeId,
@@ -33,15 +36,17 @@ impl<P: Process> World<P> {
         self.record_as(record, kind, 0, observer)
     }
 
-    /// Replaces all links. Messages in flight keep their fates, and connections keep their order.
+    /// Replaces all links. Messages already in flight are unaffected, and connections preserve
+    /// their message order.
     pub fn set_network(&mut self, spec: NetworkSpec) {
         self.network.replace_spec(spec);
-        // Their retransmissions were planned for the old link, which may have been of another kind.
+        // Pending retransmissions were planned for the old links, which may have been of another
+        // kind.
         self.lost.clear();
     }
 
-    /// Replaces a node's description. The service time, inbox and clock apply at once, and the configuration at the next boot.
-    /// The node keeps its disk.
+    /// Replaces a node's specification. The service time, inbox and clock take effect immediately,
+    /// and the configuration at the next boot. The node keeps its disk.
     pub fn set_node_spec(&mut self, id: NodeId, spec: NodeSpec<P>) {
         let node = &mut self.nodes[id.index()];
         let clock_differs = node.spec.clock != spec.clock;
@@ -52,8 +57,9 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Stops a node's process and boots it again. It loses its memory and its connections. Unlike in a crash, the machine stays
-    /// on, so unsynced writes survive. Does nothing to a node that is down.
+    /// Stops a node's process and boots it again, so that it loses its memory and its connections.
+    /// Unlike a crash, this leaves the machine running, so unsynced writes survive. It has no
+    /// effect on a node that is down.
     pub fn restart_process(&mut self, id: NodeId, cause: EventId, observer: &mut impl Observer<P>) {
         if self.nodes[id.index()].process.is_none() {
             return;
@@ -64,8 +70,9 @@ impl<P: Process> World<P> {
         self.restart(id);
     }
 
-    /// Acts on the message that [`in_flight`](Self::in_flight) lists with this `sent_by` and `arrives_at`. A message that a cut
-    /// holds can only be dropped. Does nothing if there is no such message.
+    /// Applies `action` to the message that [`in_flight`](Self::in_flight) lists with the given
+    /// `sent_by` and `arrives_at`. A message that is held on a cut link can only be dropped. Does
+    /// nothing if there is no such message.
     pub fn intercept(
         &mut self,
         sent_by: EventId,
@@ -112,7 +119,7 @@ impl<P: Process> World<P> {
                 };
                 envelope.travels = due.since(envelope.left_at);
             } else if is_found && due == arrives_at && envelope.connection.is_some() {
-                // It was only waiting for the intercepted message.
+                // This message was only waiting behind the intercepted message.
                 due = self.now.max(envelope.left_at + envelope.travels);
             }
             self.put_in_order(envelope, due);

@@ -1,4 +1,4 @@
-//! What faults do: injecting them, lifting them, and the crash itself.
+//! The injection and lifting of faults, and the handling of crashes.
 
 use super::{ActiveFault, FaultError, Pending, World};
 use crate::fault::nodes::Bait;
@@ -14,8 +14,10 @@ use crate::{
 };
 
 impl<P: Process> World<P> {
-    /// Lets a fault hold from now on. A refused fault changes nothing. A partition that is named by its shape is worked out
-    /// here ([`Fault::resolve`]), but for [`PartitionShape::Chosen`](crate::PartitionShape::Chosen): nobody is chosen here.
+    /// Injects a fault that takes effect immediately. A rejected fault changes nothing. A partition
+    /// that is specified by its shape is resolved here ([`Fault::resolve`]).
+    /// [`PartitionShape::Chosen`](crate::PartitionShape::Chosen) is not supported, because this
+    /// method has no list of chosen nodes.
     pub fn inject(
         &mut self,
         fault: Fault,
@@ -27,7 +29,8 @@ impl<P: Process> World<P> {
         Ok(self.begin_fault(fault, None, observer))
     }
 
-    /// Like [`inject`](Self::inject), but later random partitions are drawn as if this fault had not happened.
+    /// Injects a fault like [`inject`](Self::inject), but later random partitions are sampled as if
+    /// this fault had not happened.
     pub fn inject_keeping_draws(
         &mut self,
         fault: Fault,
@@ -38,7 +41,7 @@ impl<P: Process> World<P> {
         Ok(id)
     }
 
-    /// A fault that makes sense begins, from outside or because a node has ordered it in an event.
+    /// Activates a valid fault, which was either injected externally or requested by a node.
     pub(super) fn begin_fault(
         &mut self,
         fault: Fault,
@@ -97,7 +100,7 @@ impl<P: Process> World<P> {
                 self.cut_in_flight(&injected, observer);
             }
             Fault::PartitionShape { .. } => unreachable!("it was resolved"),
-            // What else strikes links strikes what is sent from now on.
+            // The other link faults affect only messages that are sent from now on.
             Fault::Delay { .. }
             | Fault::Loss { .. }
             | Fault::Jitter { .. }
@@ -126,12 +129,13 @@ impl<P: Process> World<P> {
         id
     }
 
-    /// Ends a fault: a crashed node boots, a paused one goes on, a cut link carries again.
+    /// Lifts a fault, so that a crashed node boots, a paused node resumes, or a cut link carries
+    /// messages again.
     pub fn lift(&mut self, id: FaultId, observer: &mut impl Observer<P>) -> Result<(), FaultError> {
         self.end_fault(id, EventId::OUTSIDE, observer)
     }
 
-    /// The same, because of something that has happened in the world.
+    /// Lifts a fault, recording `cause` as the event that ended it.
     pub(super) fn end_fault(
         &mut self,
         id: FaultId,
@@ -235,7 +239,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// What all faults together do to one direction between two nodes.
+    /// Returns the combined effect of all faults on the link from one node to another.
     pub(super) fn link_effect(&self, from: NodeId, to: NodeId) -> LinkEffect {
         let mut effect = LinkEffect::default();
         for active in &self.faults {
@@ -244,7 +248,7 @@ impl<P: Process> World<P> {
         effect
     }
 
-    /// Does to the messages that are on their way what the new cut says.
+    /// Applies a new cut to the messages in flight.
     fn cut_in_flight(&mut self, fault: &Fault, observer: &mut impl Observer<P>) {
         let caught = self.queue.take(|pending| match pending {
             Pending::Message(envelope) => fault.cuts(envelope.from, envelope.to).is_some(),
@@ -254,7 +258,7 @@ impl<P: Process> World<P> {
             Pending::Message(envelope) => Some(envelope),
             _ => None,
         });
-        // What another cut holds is lost if this one loses messages.
+        // Messages held by another cut are lost if the new cut drops messages.
         let held = std::mem::take(&mut self.held);
         let (held_here, held_elsewhere): (Vec<_>, Vec<_>) = held
             .into_iter()
@@ -269,7 +273,8 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Sends on what was held on links that no cut holds any more, in the order in which it was sent.
+    /// Releases the messages held on links that are no longer cut, in the order in which they were
+    /// sent.
     fn release_held(&mut self, observer: &mut impl Observer<P>) {
         let mut held = std::mem::take(&mut self.held);
         held.sort_by_key(|envelope| envelope.cause);
@@ -292,7 +297,7 @@ impl<P: Process> World<P> {
         own + faults.sum::<i64>()
     }
 
-    /// Sets a node's clocks to what its own error and all faults together make of them.
+    /// Updates a node's clocks from its configured error and all active faults.
     pub(super) fn set_clock(&mut self, id: NodeId) {
         let drift_ppm = self
             .drift_ppm(id)
@@ -317,25 +322,26 @@ impl<P: Process> World<P> {
         let freeze = Fault::ClockFreeze { node: id };
         let is_frozen = self.faults.iter().any(|active| active.fault == freeze);
         let node = &mut self.nodes[id.index()];
-        // It stands where it stood before whatever came with the freeze.
+        // Freeze the clock first, so that it keeps its reading from before any simultaneous
+        // changes.
         node.clock.set_frozen(self.now, is_frozen);
         node.clock.set_drift(self.now, drift_ppm);
         node.clock
             .set_offset(offset_nanos.saturating_add(node.clock_jumps));
         node.clock.set_strobe(strobe);
-        // Timers run on the drifting clock: what was planned may come too early or too late now.
+        // Timers use the drifting clock, so the planned wake-up may now be too early or too late.
         node.wake_at = None;
         self.schedule_wake(id);
     }
 
-    /// Sets how long the node's handlers take.
+    /// Updates a node's service time from its specification and the active faults.
     pub(super) fn set_pace(&mut self, id: NodeId) {
         let own = self.nodes[id.index()].spec.service_time;
         let faults = self.faults.iter().map(|active| &active.fault);
         self.nodes[id.index()].service_time = nodes::service_time(own, id, faults);
     }
 
-    /// Puts an empty disk in the place of the node's. What is wrong with its disk is wrong with the new one, too.
+    /// Replaces a node's disk with an empty one. Active disk faults also apply to the new disk.
     fn wipe(&mut self, id: NodeId) {
         let node = &mut self.nodes[id.index()];
         let empty = SimDisk::named(node.spec.disk, self.seed, &node.spec.name);
@@ -363,7 +369,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// An order of the handler set off a crash of its node, at the instant at which it was given.
+    /// Crashes a node at the instant when its handler issued the triggering `Order`.
     pub(super) fn crash_by_trap(
         &mut self,
         handler: Handler,
@@ -390,14 +396,16 @@ impl<P: Process> World<P> {
             node.halted = None;
             node.incarnation.0 += 1;
             node.boots = true;
-            // A handler that killed its node ends later than it began: not before that.
+            // A handler that killed its node may end in the future, and the node must not boot
+            // before then.
             let at = self.now.max(node.busy_until);
             self.queue.push(at, Pending::Boot(id));
         }
         self.rearm_crash(id);
     }
 
-    /// Arms the disk for the crash-at-disk-operation faults on it that have not come true, the soonest one.
+    /// Arms the node's disk with the earliest crash-at-disk-operation fault that has not been
+    /// triggered yet.
     fn rearm_crash(&mut self, id: NodeId) {
         let armed = self.faults.iter().filter_map(|active| match active.fault {
             Fault::CrashAtDiskOperation { node, operation } if node == id && !active.triggered => {
@@ -423,7 +431,8 @@ impl<P: Process> World<P> {
         self.schedule_wake(id);
     }
 
-    /// Ends a node's life at `at`, which may lie ahead, at the end of the handler that killed it.
+    /// Crashes a node at `at`. This time may be in the future if it marks the end of the handler
+    /// that killed the node.
     pub(super) fn crash(
         &mut self,
         id: NodeId,
@@ -432,7 +441,8 @@ impl<P: Process> World<P> {
         observer: &mut impl Observer<P>,
     ) {
         let node = &mut self.nodes[id.index()];
-        // A node that has not come up yet, or was down already, has nothing to lose but its boot.
+        // If the node has not booted yet or is already down, the crash only cancels its pending
+        // boot.
         if node.process.is_some() {
             let record = Record::new(RecordKind::Crash, self.now, id, cause).detail(at.as_nanos());
             self.record_as(record, Kind("crash"), 0, observer);
@@ -440,7 +450,7 @@ impl<P: Process> World<P> {
         self.end_life(id, at, cause, observer);
     }
 
-    /// A disk operation of the handler killed its node.
+    /// Crashes a node that was killed by one of its handler's disk operations.
     pub(super) fn crash_in_handler(
         &mut self,
         handler: Handler,
@@ -465,7 +475,8 @@ impl<P: Process> World<P> {
         self.die_in(handler, at, observer);
     }
 
-    /// A fault, counted as triggered by now, ends the life of the handler's node at an instant of the handler's time.
+    /// Crashes a node partway through a handler. The fault that caused the crash has already been
+    /// marked as triggered.
     fn die_in(&mut self, handler: Handler, at: Instant, observer: &mut impl Observer<P>) {
         let id = handler.node;
         self.nodes[id.index()].crash_faults += 1;
@@ -476,7 +487,8 @@ impl<P: Process> World<P> {
         self.rearm_crash(id);
     }
 
-    /// A process has stopped itself: its node is down until a crash of it is injected and lifted.
+    /// Handles a process that has halted itself. Its node stays down until a crash is injected and
+    /// then lifted.
     pub(super) fn halt(
         &mut self,
         handler: Handler,
@@ -492,7 +504,8 @@ impl<P: Process> World<P> {
         self.rearm_crash(handler.node);
     }
 
-    /// What dies with a life: memory, what has not left yet, what is not durable, open requests.
+    /// Ends a node's incarnation, discarding its memory, unsent messages, non-durable data and open
+    /// requests.
     fn end_life(
         &mut self,
         id: NodeId,
@@ -506,7 +519,8 @@ impl<P: Process> World<P> {
         node.busy_until = at;
         let mut open = std::mem::take(&mut node.open_requests);
         for work in waiting {
-            // Requests that waited are among the open ones.
+            // Queued requests need no handling here, because they are already among the open
+            // requests.
             if let Item::Message { from, message } = work.item {
                 self.drop_message(
                     (from, id),
@@ -534,7 +548,7 @@ impl<P: Process> World<P> {
                         observer,
                     );
                 }
-                // What was said before the end has been said.
+                // A reply that was issued before the crash is still delivered.
                 Pending::Reply { id: request, .. } if due <= at => {
                     open.retain(|open| *open != request);
                     self.nodes[id.index()].open_requests.push(request);
@@ -559,7 +573,8 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Drops messages that a cut holds and that the dead node had not sent yet.
+    /// Drops any messages held on a cut link that the crashed node had not yet sent at the time of
+    /// the crash.
     fn drop_unsent_held(&mut self, id: NodeId, at: Instant, observer: &mut impl Observer<P>) {
         let held = std::mem::take(&mut self.held);
         for envelope in held {
@@ -580,7 +595,7 @@ impl<P: Process> World<P> {
 }
 
 impl<P: Process> Pending<P> {
-    /// Whether it ends, or must be looked at, when a node's life ends at `at`.
+    /// Returns whether this event must be cancelled or examined when the node `id` crashes at `at`.
     fn dies_with(&self, id: NodeId, at: Instant) -> bool {
         match self {
             Self::Message(envelope) => envelope.from == id && envelope.left_at > at,
@@ -589,7 +604,7 @@ impl<P: Process> Pending<P> {
                 *node == id
             }
             Self::Power(order) => order.by == id,
-            // A power cycle goes on whatever becomes of who has ordered it.
+            // A power cycle completes even if the node that ordered it crashes.
             Self::Request { .. } | Self::PowerReturns { .. } => false,
         }
     }

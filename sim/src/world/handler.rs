@@ -1,4 +1,4 @@
-//! Running a node's handlers, and doing what they order.
+//! Runs a node's handlers and carries out the `Order`s that they issue.
 
 use std::collections::VecDeque;
 
@@ -13,17 +13,17 @@ use crate::{
     RequestId, Span,
 };
 
-/// The handler that runs now.
+/// The currently running handler.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Handler {
     pub(super) node: NodeId,
-    /// What it was called for.
+    /// The event that the handler was called for.
     pub(super) event: EventId,
-    /// What its effects are drawn by.
+    /// The `PathKey` used to sample the handler's random effects.
     pub(super) path: PathKey,
 }
 
-/// How many orders of each sort the running handler has given, so that each has a draw of its own.
+/// Counts the running handler's `Order`s by kind, so that each one gets its own random samples.
 #[derive(Clone, Debug)]
 pub(super) struct HandlerCounts {
     to: Vec<u32>,
@@ -42,7 +42,8 @@ impl HandlerCounts {
         }
     }
 
-    /// How many messages went to `to` before this one.
+    /// Counts a message to `to`, and returns the number of messages that the handler had previously
+    /// sent to that node.
     #[inline]
     pub(super) fn next_to(&mut self, to: NodeId) -> u32 {
         let count = &mut self.to[to.index()];
@@ -64,7 +65,7 @@ impl HandlerCounts {
 }
 
 impl<P: Process> World<P> {
-    /// Runs a handler for `work` if the node is free, or lets it wait in the inbox.
+    /// Runs the handler for `work` if the node is free, or queues the work in its inbox.
     #[inline]
     pub(super) fn give(&mut self, id: NodeId, work: Work<P>, observer: &mut impl Observer<P>) {
         let node = &mut self.nodes[id.index()];
@@ -85,7 +86,7 @@ impl<P: Process> World<P> {
         self.schedule_ready(id);
     }
 
-    /// What becomes of work that finds the inbox full.
+    /// Drops a message or fails a request because the inbox is full.
     fn refuse_overload(&mut self, id: NodeId, work: Work<P>, observer: &mut impl Observer<P>) {
         match work.item {
             Item::Message { from, message } => {
@@ -105,7 +106,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// A request has come to its node.
+    /// Delivers a request to its node.
     pub(super) fn give_request(
         &mut self,
         node: NodeId,
@@ -136,7 +137,7 @@ impl<P: Process> World<P> {
         );
     }
 
-    /// Sees to it that the node looks into its inbox when it is free again.
+    /// Schedules the node to check its inbox when it becomes free.
     pub(super) fn schedule_ready(&mut self, id: NodeId) {
         let node = &mut self.nodes[id.index()];
         if node.ready_at.is_none() && node.pause_faults == 0 && !node.inbox.is_empty() {
@@ -146,7 +147,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// The node may be free: runs the first of what waits.
+    /// Handles the first item in the inbox, if the node is able to run a handler.
     pub(super) fn take_from_inbox(&mut self, id: NodeId, observer: &mut impl Observer<P>) {
         let node = &mut self.nodes[id.index()];
         node.ready_at = None;
@@ -156,7 +157,7 @@ impl<P: Process> World<P> {
         while let Some(work) = node.inbox.pop_front() {
             match work.item {
                 Item::Message { .. } | Item::Request { .. } => node.inbox_bounded -= 1,
-                // Cancelled while it waited: it must not fire.
+                // The timer was cancelled while it was queued, so it must not fire.
                 Item::Timer(handle) if !node.timers.contains_key(&handle) => continue,
                 Item::Timer(_) | Item::Synced(_) => {}
             }
@@ -166,10 +167,11 @@ impl<P: Process> World<P> {
         self.schedule_ready(id);
     }
 
-    /// The world looks at a node's timers.
+    /// Fires a node's timers that are due.
     pub(super) fn wake(&mut self, id: NodeId, at: Instant, observer: &mut impl Observer<P>) {
         let node = &mut self.nodes[id.index()];
-        // An earlier wake-up has replaced this one, or the node has crashed since.
+        // An earlier wake-up has replaced this one, or the node has crashed since this one was
+        // scheduled.
         if node.wake_at != Some(at) {
             return;
         }
@@ -189,7 +191,7 @@ impl<P: Process> World<P> {
             }
         }
         for handle in due {
-            // A handler that ran just now for an earlier one may have cancelled it.
+            // The handler of an earlier timer may just have cancelled this timer.
             let Some((cause, path)) = self.timer_origin(id, handle) else {
                 continue;
             };
@@ -206,7 +208,8 @@ impl<P: Process> World<P> {
         self.schedule_wake(id);
     }
 
-    /// What a timer was set by, and the path its own effects are drawn by.
+    /// Returns the event that set a timer, and the `PathKey` used to sample the timer's random
+    /// effects.
     fn timer_origin(&self, id: NodeId, handle: TimerHandle) -> Option<(EventId, PathKey)> {
         let timer = self.nodes[id.index()].timers.get(&handle)?;
         let (set_by, ordinal) = timer.set_by;
@@ -216,7 +219,7 @@ impl<P: Process> World<P> {
         ))
     }
 
-    /// Sees to it that the world looks at the node's timers when the first is due.
+    /// Schedules a wake-up for the time at which the node's first timer is due.
     pub(super) fn schedule_wake(&mut self, id: NodeId) {
         let node = &mut self.nodes[id.index()];
         if node.pause_faults > 0 || node.process.is_none() {
@@ -232,7 +235,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Calls the handler that `work` is for. The node is free.
+    /// Calls the handler for `work`. The node must be free.
     #[inline]
     fn run_work(&mut self, id: NodeId, work: Work<P>, observer: &mut impl Observer<P>) {
         let Work { item, cause, path } = work;
@@ -284,7 +287,7 @@ impl<P: Process> World<P> {
         self.finish(handler, result, elapsed, observer);
     }
 
-    /// Starts a node, at first and after a crash.
+    /// Starts a node, initially or after a crash.
     pub(super) fn boot(&mut self, id: NodeId, observer: &mut impl Observer<P>) {
         let node = &mut self.nodes[id.index()];
         node.boots = false;
@@ -304,7 +307,7 @@ impl<P: Process> World<P> {
         self.finish(handler, result, elapsed, observer);
     }
 
-    /// Runs one handler of a node that is up, and says how long it took.
+    /// Runs one handler of a running node, and returns its result and duration.
     #[inline]
     fn call(
         &mut self,
@@ -319,7 +322,8 @@ impl<P: Process> World<P> {
         })
     }
 
-    /// Lends a node's things to `call`, and says how long it took.
+    /// Calls `call` with a context that borrows the node's resources, and returns its result and
+    /// duration.
     #[inline]
     fn lend(
         &mut self,
@@ -343,7 +347,7 @@ impl<P: Process> World<P> {
         (result, elapsed)
     }
 
-    /// Does what a handler ordered, and ends its node if it was killed or has halted.
+    /// Carries out a handler's `Order`s, and stops the node if it was killed or has halted.
     #[inline]
     fn finish(
         &mut self,
@@ -353,7 +357,7 @@ impl<P: Process> World<P> {
         observer: &mut impl Observer<P>,
     ) {
         let node = &mut self.nodes[handler.node.index()];
-        // An order that sets off a crash is the last that is given, and where it stood the handler ends.
+        // If an `Order` triggers a crash, the handler ends at that point and issues no more.
         let sprung = node.trap.as_ref().and_then(|trap| trap.sprung());
         let ended_at = self.now + sprung.map_or(elapsed, |(_, at)| at);
         node.busy_until = ended_at;
@@ -363,7 +367,7 @@ impl<P: Process> World<P> {
 
         let mut orders = std::mem::take(&mut self.orders);
         for order in orders.drain(..) {
-            // Given after the disk operation that killed the node: never given.
+            // Orders issued after the disk operation that killed the node never take effect.
             if killed_at.is_some_and(|operation| order.stamp.disk_operations >= operation) {
                 break;
             }
@@ -381,7 +385,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Schedules the completions of the syncs that the handler began.
+    /// Schedules the completion of the syncs that the handler started.
     #[inline]
     fn plan_syncs(&mut self, handler: Handler) {
         self.nodes[handler.node.index()]
@@ -407,7 +411,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Does one order, `after` the begin of the handler.
+    /// Carries out one order, which was issued at the offset `after` from the start of the handler.
     #[inline]
     fn obey(
         &mut self,
@@ -484,7 +488,8 @@ impl<P: Process> World<P> {
     /// Answers a request.
     ///
     /// # Panics
-    /// When it is not open at the node: a process has answered it twice, or has made it up.
+    /// Panics if the request is not open at the node, which means that the process has answered it
+    /// twice or invented its identifier.
     pub(super) fn emit_reply(
         &mut self,
         node: NodeId,
@@ -530,7 +535,8 @@ impl<P: Process> World<P> {
 }
 
 impl<P: Process> Node<P> {
-    /// Forgets everything that does not outlive a crash, but for the disk. Returns what waited in the inbox.
+    /// Discards all of the node's volatile state except the disk's, and returns the contents of the
+    /// inbox.
     pub(super) fn lose_memory(&mut self) -> VecDeque<Work<P>> {
         self.process = None;
         self.boots = false;

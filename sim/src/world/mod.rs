@@ -1,7 +1,8 @@
-//! The world: nodes, their network, their clocks and disks, grown from one seed.
+//! The simulated world of nodes, their network, and their clocks and disks, all determined by one
+//! seed.
 //!
-//! A [`World`] takes one event after the other from a queue ordered by (instant, sequence), runs the handler it is
-//! for, and puts what the handler ordered back into the queue. Nothing else happens in it:
+//! A [`World`] repeatedly takes the next event from a queue ordered by (instant, sequence), runs
+//! its handler, and adds the `Order`s that the handler issued to the queue. It does nothing else:
 //!
 //! ```text
 //!            ┌────────────── queue of (instant, sequence) ◄─────────────┐
@@ -14,18 +15,24 @@
 //!                                                        └─► trace, digest, observer
 //! ```
 //!
-//! - **A node does one thing at a time.** A handler covers virtual time (service time, what it spends, what its disk
-//!   takes); what arrives meanwhile waits in the inbox. Orders leave at the instant they are stamped with.
-//! - **A crash takes what has not happened yet.** Messages, replies and notes stamped after the crash never leave;
-//!   timers, the inbox and memory are gone; the disk keeps what was durable. Requests that were open at the node end
-//!   as [`Outcome::Info`]. A process that halts is treated as a crash of its node.
-//! - **Forking is cloning.** Two worlds that were one go on alike if the same is done to them.
-//! - **Draws do not disturb each other.** A message's fate is drawn from its path (see [`fate`](crate::fate)).
+//! - **A node handles one event at a time.** A handler spans virtual time, consisting of its
+//!   service time, the time that it spends and the time taken by its disk. Events that arrive
+//!   meanwhile wait in the inbox. Orders take effect at the instant with which they are stamped.
+//! - **A crash cancels everything that has not happened yet.** Messages, replies and notes stamped
+//!   after the crash are never sent. Timers, the inbox and memory are lost, and the disk keeps its
+//!   durable data. The node's open requests end as [`Outcome::Info`]. A process that halts is
+//!   treated as a crash of its node.
+//! - **Forking is cloning.** Two clones of a world behave identically if they receive the same
+//!   inputs.
+//! - **Random samples are independent.** A message's fate is sampled from its path (see
+//!   [`fate`](crate::fate)).
 //!
-//! Simplifications: a pause takes hold between handlers, not inside one; which faults of a link strike a message is
-//! decided when the handler that sends it begins, or when a cut falls while it is on its way, not at the instant at
-//! which it leaves (but a message that was lost meets the link [as it is when it is sent again](repeats)); a node that
-//! restarts boots at once; a node reaches itself in no time.
+//! The model has several simplifications. A pause takes effect between handlers, never within one.
+//! The link faults that affect a message are determined when the sending handler begins, rather
+//! than when the message leaves. They are also re-evaluated if a cut occurs while the message is in
+//! flight. A lost message, however, is subject to the link's state [when it is
+//! retransmitted](repeats). A restarted node boots immediately, and a node's messages to itself
+//! take no time.
 
 mod changes;
 mod faults;
@@ -58,117 +65,119 @@ use queue::Queue;
 use repeats::Lost;
 use transmit::Envelope;
 
-/// How many events may happen at one instant before the world says that time stands still.
+/// The number of events at a single instant after which the world reports that time has stopped
+/// advancing.
 const EVENTS_AT_ONE_INSTANT_MAX: u64 = 1_000_000;
 
-/// What a world is to be.
+/// The specification of a world.
 #[derive(Clone, Debug)]
 pub struct WorldSpec<P: Process> {
-    /// Its nodes; a node's [`NodeId`] is its index.
+    /// The world's nodes. A node's [`NodeId`] is its index in this list.
     pub nodes: Vec<NodeSpec<P>>,
-    /// What lies between them.
+    /// The links between the nodes.
     pub network: NetworkSpec,
-    /// How much of the run is kept.
+    /// The level of detail at which the run is recorded.
     pub trace: TraceLevel,
 }
 
-/// Why a world went no further.
+/// The reason why a world stopped running.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Stop {
-    /// Nothing is left that could happen.
+    /// No events remain.
     OutOfEvents,
-    /// What comes next comes after the instant that was asked for.
+    /// The next event is later than the requested instant.
     OutOfTime,
-    /// Time stands still: a million events happened at one instant.
+    /// Time has stopped advancing, because a million events happened at one instant.
     TimeStandsStill,
 }
 
-/// Whether a node runs.
+/// The running state of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeState {
-    /// It runs.
+    /// The node is running.
     Up,
-    /// It is about to boot.
+    /// The node is about to boot.
     Starting,
-    /// It crashed or halted.
+    /// The node has crashed or halted.
     Down,
-    /// It is paused.
+    /// The node is paused.
     Paused,
-    /// It does not belong to the cluster, not any more or not yet.
+    /// The node has left the cluster or has not joined it yet.
     Absent,
 }
 
-/// A fault that holds.
+/// A fault that is currently in effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ActiveFault {
-    /// For lifting it.
+    /// The identifier used to lift the fault.
     pub id: FaultId,
-    /// What it is.
+    /// The description of the fault.
     pub fault: Fault,
-    /// When it was injected.
+    /// The time at which the fault was injected.
     pub since: Instant,
-    /// For a crash that waits for something: whether it came.
+    /// Whether the trigger has fired, if the fault is a crash that waits for a trigger.
     pub triggered: bool,
-    /// For a crash that a node has ordered: who did, and for how long. `None`: it comes from outside.
+    /// The origin and duration of a crash that a node caused with a power switch, or `None` if the
+    /// fault was injected externally.
     pub switched: Option<Switched>,
 }
 
-/// Why a fault can't be injected or lifted.
+/// The reason why a fault cannot be injected or lifted.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum FaultError {
     /// The world has no such node.
     #[error("there is no node {0}; the world has {1}")]
     NoSuchNode(NodeId, usize),
-    /// No such fault holds: it was lifted, or never injected.
+    /// The fault is not active, because it was already lifted or never injected.
     #[error("{0} is not active")]
     NotActive(FaultId),
-    /// Disk operations are counted from 1.
+    /// The disk operation number is zero, but operations are counted from 1.
     #[error("disk operations are counted from 1")]
     OperationZero,
-    /// A clock can't run backwards or stand still by drift.
+    /// The drift would make a clock stop or run backwards.
     #[error("a drift of {0} ppm would stop the clock or turn it back; it must be above -1,000,000")]
     DriftTooSlow(i64),
-    /// A chance is at most a million in a million.
+    /// The probability, in parts per million, is greater than one million.
     #[error("a probability of {0} per million is above 100 %")]
     ChanceTooHigh(u32),
-    /// A link that carries nothing is cut, and a cut says what becomes of messages.
+    /// The rate is zero. Use a cut instead, which specifies what happens to messages.
     #[error("a rate of 0 bytes a second carries nothing; cut the link instead")]
     RateZero,
-    /// Messages and notes are counted from 1.
+    /// The message or note number is zero, but they are counted from 1.
     #[error("messages and notes are counted from 1")]
     NumberZero,
-    /// A handler that takes no time is not slow.
+    /// The service time multiplier is zero, so it would not slow the node down.
     #[error("a node's service time can't be multiplied by 0")]
     FactorZero,
-    /// A clock can't jump infinitely often.
+    /// The strobe interval is zero, which would make a clock jump infinitely often.
     #[error("the interval between a clock's jumps must be above zero")]
     StrobeZero,
-    /// The shape of a partition needs more nodes.
+    /// The partition's shape needs more nodes than the world has.
     #[error("this partition needs at least {0} nodes, but there are {1}")]
     TooFewNodes(usize, usize),
-    /// Nobody is to be set apart, or everybody.
+    /// The partition would isolate either no nodes or all of them.
     #[error("a partition must separate some nodes from the rest, but this one chooses {0} of {1}")]
     ChosenNone(usize, usize),
 }
 
-/// A message on its way, or held by a cut.
+/// A message that is in flight or held by a cut.
 #[derive(Clone, Copy, Debug)]
 pub struct MessageInFlight<'a, P: Process> {
-    /// Who sent it.
+    /// The sender.
     pub from: NodeId,
-    /// Who is to get it.
+    /// The receiver.
     pub to: NodeId,
-    /// What it is.
+    /// The message itself.
     pub message: &'a P::Message,
-    /// When it left, or will leave.
+    /// The time at which the message left or will leave.
     pub left_at: Instant,
-    /// When it should arrive; [`Instant::NEVER`] while a cut holds it.
+    /// The expected arrival time, or [`Instant::NEVER`] while a cut holds the message.
     pub arrives_at: Instant,
-    /// The event of its sending.
+    /// The event in which the message was sent.
     pub sent_by: EventId,
 }
 
-/// What is in the queue.
+/// An event in the world's queue.
 #[derive(Clone, Debug)]
 enum Pending<P: Process> {
     Boot(NodeId),
@@ -206,7 +215,7 @@ enum Pending<P: Process> {
     },
 }
 
-/// A world. See the [module](self).
+/// A simulated world. See the [module](self) documentation.
 #[derive(Clone, Debug)]
 pub struct World<P: Process> {
     seed: Seed,
@@ -217,28 +226,30 @@ pub struct World<P: Process> {
     network: Network,
     trace: Trace,
     faults: Vec<ActiveFault>,
-    /// How many of the faults touch links; when none does, a send need not look at them.
+    /// The number of active faults that affect links. If it is zero, sending a message need not
+    /// examine the faults.
     link_faults: usize,
     fault_count: u32,
-    /// Those that came from outside. What is drawn for a fault is drawn by this number, whatever nodes have ordered before.
+    /// The number of externally injected faults. A fault's random samples are keyed by this number,
+    /// so faults that nodes cause do not affect those samples.
     faults_from_outside: u32,
     held: Vec<Envelope<P>>,
-    /// Messages that connections transmit again.
+    /// The messages that connections are retransmitting.
     lost: Vec<Lost>,
-    /// Boxed, so that a world without one carries a pointer only.
+    /// The schedule, boxed so that a world without one pays only for a pointer.
     schedule: Option<Box<Schedule>>,
     request_count: u64,
-    // What one handler uses and leaves empty, kept for its memory.
+    // These buffers are emptied after each handler and reused to avoid allocations.
     orders: Vec<Order<P>>,
     syncs: Vec<(SyncTicket, Instant)>,
     counts: HandlerCounts,
 }
 
 impl<P: Process> World<P> {
-    /// A world at its first instant; all nodes boot there, in their order, once it runs.
+    /// Creates a world at time zero. All nodes boot at that instant, in order, once the world runs.
     ///
     /// # Panics
-    /// When two nodes have one name, since their random streams would be one.
+    /// Panics if two nodes have the same name, because they would share a random stream.
     pub fn new(seed: Seed, spec: WorldSpec<P>) -> Self {
         let mut names: Vec<&str> = spec.nodes.iter().map(|node| node.name.as_str()).collect();
         names.sort_unstable();
@@ -277,19 +288,19 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Virtual time.
+    /// Returns the current virtual time.
     pub fn now(&self) -> Instant {
         self.now
     }
 
-    /// When the next thing happens; `None` when nothing will. (It may turn out to be nothing: a timer that was
-    /// cancelled.)
+    /// Returns the time of the next queued event, or `None` if there is none. The event may turn
+    /// out to have no effect, as with a cancelled timer.
     pub fn next_event_at(&self) -> Option<Instant> {
         self.queue.next_at()
     }
 
-    /// Goes on to the next event that leaves a record; `false` when none comes up to `until`, and then nothing was done
-    /// but to drop what turned out to be nothing.
+    /// Runs until the next event that produces a trace record. Returns `false` if no such event
+    /// occurs by `until`. In that case, the only events consumed are those that have no effect.
     pub fn step(&mut self, until: Instant, observer: &mut impl Observer<P>) -> bool {
         let before = self.trace.count();
         while self.trace.count() == before {
@@ -300,7 +311,8 @@ impl<P: Process> World<P> {
         true
     }
 
-    /// Lets everything happen that is due at or before `until`, then sets the clock there (unless time stands still).
+    /// Runs all events that are due at or before `until`. Then advances the clock to that instant,
+    /// unless the simulation is stuck at a single instant.
     pub fn run_until(&mut self, until: Instant, observer: &mut impl Observer<P>) -> Stop {
         while self.step_once(until, observer) {
             if self.time_stands_still() {
@@ -315,10 +327,11 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Sets the clock to `until`, for what comes from outside then. Nothing may be due before.
+    /// Advances the clock to `until`, so that outside input can be applied at that instant. No
+    /// event may be due earlier.
     ///
     /// # Panics
-    /// When something is due before `until`.
+    /// Panics if an event is due before `until`.
     pub fn advance_to(&mut self, until: Instant) {
         let next = self.queue.next_at();
         assert!(
@@ -337,7 +350,8 @@ impl<P: Process> World<P> {
         self.events_at_this_instant += 1;
     }
 
-    /// Whether a million events have happened at this instant: nothing good comes of going on.
+    /// Returns whether a million events have happened at the current instant, in which case there
+    /// is no point in continuing.
     pub fn time_stands_still(&self) -> bool {
         self.events_at_this_instant > EVENTS_AT_ONE_INSTANT_MAX
     }
@@ -394,14 +408,16 @@ impl<P: Process> World<P> {
         true
     }
 
-    /// A user asks `node` now. `path` names the request among all of the run's, for drawing the fate of what comes of
-    /// it ([`PathKey::of_name`] with the name of the client and how many-th request of it this is).
+    /// Submits a user's request to `node` at the current instant. `path` identifies the request
+    /// within the run, and keys the random samples for everything that the request causes. It is
+    /// built by [`PathKey::of_name`] from the client's name and the request's sequence number.
     ///
-    /// The answer comes through [`Observer::on_reply`], once: from the process; or, when the node is down, as a
-    /// failure; when its inbox is full, as a failure; when it crashes first, as info.
+    /// The outcome is reported exactly once through [`Observer::on_reply`], and normally comes from
+    /// the process. The request fails if the node is down or its inbox is full. Its outcome is
+    /// `Info` (unknown) if the node crashes before replying.
     ///
     /// # Panics
-    /// When there is no such node.
+    /// Panics if the node does not exist.
     pub fn invoke(
         &mut self,
         node: NodeId,
@@ -460,27 +476,27 @@ impl<P: Process> World<P> {
         event
     }
 
-    /// The seed it grows from.
+    /// Returns the world's seed.
     pub fn seed(&self) -> Seed {
         self.seed
     }
 
-    /// Everything that happened.
+    /// Returns the trace of everything that has happened.
     pub fn trace(&self) -> &Trace {
         &self.trace
     }
 
-    /// How many nodes it has.
+    /// Returns the number of nodes.
     pub fn node_count(&self) -> usize {
         self.nodes.len()
     }
 
-    /// What a node was meant to be.
+    /// Returns a node's specification.
     pub fn node_spec(&self, node: NodeId) -> &NodeSpec<P> {
         &self.nodes[node.index()].spec
     }
 
-    /// Whether a node runs.
+    /// Returns a node's running state.
     pub fn node_state(&self, node: NodeId) -> NodeState {
         let node = &self.nodes[node.index()];
         match (&node.process, node.pause_faults) {
@@ -492,64 +508,67 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Why a node stopped itself, while it is down for that.
+    /// Returns the reason why a node halted itself, if that is why it is down.
     pub fn halt_reason(&self, node: NodeId) -> Option<&str> {
         self.nodes[node.index()].halted.as_deref()
     }
 
-    /// How many times a node was restarted.
+    /// Returns a node's incarnation, which is the number of times that it has restarted.
     pub fn incarnation(&self, node: NodeId) -> Incarnation {
         self.nodes[node.index()].incarnation
     }
 
-    /// What waits in a node's inbox.
+    /// Returns the number of items in a node's inbox.
     pub fn queued(&self, node: NodeId) -> usize {
         self.nodes[node.index()].inbox.len()
     }
 
-    /// When the handler that runs at a node ends (in the past when none runs).
+    /// Returns the time at which a node's current handler ends. The time is in the past if no
+    /// handler is running.
     pub fn busy_until(&self, node: NodeId) -> Instant {
         self.nodes[node.index()].busy_until
     }
 
-    /// A node's clocks now.
+    /// Returns the current readings of a node's clocks.
     pub fn clocks(&self, node: NodeId) -> Clocks {
         self.nodes[node.index()].clock.at(self.now)
     }
 
-    /// What a node has sent since the beginning, restarts included.
+    /// Returns the total traffic that a node has sent, across all its incarnations.
     pub fn sent(&self, node: NodeId) -> Sent {
         self.nodes[node.index()].sent
     }
 
-    /// A node's program; `None` while it is down.
+    /// Returns a node's process, or `None` while the node is down.
     pub fn process(&self, node: NodeId) -> Option<&P> {
         self.nodes[node.index()].process.as_ref()
     }
 
-    /// A node's disk.
+    /// Returns a node's disk.
     pub fn disk(&self, node: NodeId) -> &SimDisk {
         &self.nodes[node.index()].disk
     }
 
-    /// Lets a node's disk take what is drawn from here on, where `times` has a distribution. A disk that replaces it does so too.
+    /// Makes a node's disk sample its operation times from any distributions specified in `times`.
+    /// The setting also applies to any replacement disk.
     pub fn set_disk_times(&mut self, node: NodeId, times: DiskTimes) {
         self.nodes[node.index()].disk.set_times(times);
     }
 
-    /// A node's program and disk, to read what only the program can read from its files. Reading counts on the disk
-    /// and may move caches, so this is for forks that are thrown away.
+    /// Returns a node's process and disk, for reading data that only the process can interpret.
+    /// Reads count as disk operations and may affect caches, so use this only on disposable forks.
     pub fn process_and_disk_mut(&mut self, node: NodeId) -> (Option<&mut P>, &mut SimDisk) {
         let node = &mut self.nodes[node.index()];
         (node.process.as_mut(), &mut node.disk)
     }
 
-    /// The messages on their way and those that cuts hold, soonest first.
+    /// Returns the messages that are in flight or held by cuts, in order of arrival.
     pub fn in_flight(&self) -> Vec<MessageInFlight<'_, P>> {
         self.soonest_in_flight(usize::MAX)
     }
 
-    /// The first `limit` messages of [`in_flight`](Self::in_flight), without sorting the others.
+    /// Returns the first `limit` messages of [`in_flight`](Self::in_flight), without sorting the
+    /// rest.
     pub fn soonest_in_flight(&self, limit: usize) -> Vec<MessageInFlight<'_, P>> {
         let travelling = self.queue.iter().filter_map(|(at, pending)| match pending {
             Pending::Message(envelope) => Some((at, envelope)),
@@ -578,10 +597,11 @@ impl<P: Process> World<P> {
         messages
     }
 
-    /// Says what becomes of single messages that have not been sent yet. See [`MessageName`](crate::MessageName).
+    /// Schedules the fates of individual messages that have not been sent yet. See
+    /// [`MessageName`](crate::MessageName).
     ///
     /// # Panics
-    /// When a message has the number 0, since they are counted from 1.
+    /// Panics if a message has the number 0, because messages are counted from 1.
     pub fn schedule(&mut self, messages: &[ScheduledMessage]) {
         for scheduled in messages {
             let number = scheduled.message.number;
@@ -590,18 +610,19 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Writes down from now on what becomes of each message. One whose link changes while a connection tries to get it through
-    /// is written down again: the last entry of an event holds.
+    /// Starts logging what happens to each message. A message is logged again if its link changes
+    /// while it is being retransmitted, in which case the last entry for its send event supersedes
+    /// the others.
     pub fn log_messages(&mut self) {
         self.schedule.get_or_insert_default().begin_log();
     }
 
-    /// What became of each message since that was asked for ([`log_messages`](Self::log_messages)).
+    /// Returns the fate of each message sent since [`log_messages`](Self::log_messages) was called.
     pub fn messages(&self) -> Option<&ChunkedVec<MessageSent>> {
         self.schedule.as_ref()?.log()
     }
 
-    /// The faults that hold, in the order in which they were injected.
+    /// Returns the active faults, in the order in which they were injected.
     pub fn faults(&self) -> &[ActiveFault] {
         &self.faults
     }

@@ -1,4 +1,4 @@
-//! One node of the world: its program, and everything that is lent to it.
+//! A node of the world, consisting of its process and the resources lent to that process.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -12,26 +12,27 @@ use crate::{
     TimerHandle,
 };
 
-/// What a node is to be.
+/// The specification of a node.
 #[derive(Clone, Debug)]
 pub struct NodeSpec<P: Process> {
-    /// Its name: unique, and what its random stream is named by.
+    /// The node's unique name, which also names its random stream.
     pub name: String,
-    /// What its program is told at every boot.
+    /// The configuration that the node's process receives at every boot.
     pub config: P::Config,
-    /// What every handler costs before it does anything.
+    /// The fixed time that every handler takes before it does any work.
     pub service_time: Span,
-    /// How many messages and requests may wait. One more is dropped (a message) or fails as overloaded (a request);
-    /// timers and finished syncs always find room.
+    /// The maximum number of queued messages and requests. Beyond this, messages are dropped and
+    /// requests fail as overloaded. Timers and completed syncs are always queued.
     pub inbox_capacity: u32,
-    /// How its clocks are wrong.
+    /// The errors of the node's clocks.
     pub clock: ClockConfig,
-    /// How its disk behaves.
+    /// The behaviour of the node's disk.
     pub disk: DiskConfig,
 }
 
 impl<P: Process> NodeSpec<P> {
-    /// A node with exact clocks, the default disk, a service time of 20 µs and an inbox of 1,024.
+    /// Creates the specification of a node with exact clocks, the default disk, a service time of
+    /// 20 µs and an inbox capacity of 1,024.
     pub fn new(name: &str, config: P::Config) -> Self {
         Self {
             name: name.to_owned(),
@@ -44,7 +45,7 @@ impl<P: Process> NodeSpec<P> {
     }
 }
 
-/// What a handler is called for.
+/// An input for which a handler is called.
 #[derive(Clone, Debug)]
 pub(super) enum Item<P: Process> {
     Message { from: NodeId, message: P::Message },
@@ -53,7 +54,7 @@ pub(super) enum Item<P: Process> {
     Synced(SyncTicket),
 }
 
-/// An item that waits for the node, with what caused it and the path its own effects are drawn by.
+/// An input for a node, with its cause and the `PathKey` used to sample its random effects.
 #[derive(Clone, Debug)]
 pub(super) struct Work<P: Process> {
     pub(super) item: Item<P>,
@@ -65,49 +66,53 @@ pub(super) struct Work<P: Process> {
 pub(super) struct PendingTimer<P: Process> {
     pub(super) timer: P::Timer,
     pub(super) cause: EventId,
-    /// The path of the handler that set it, and how many-th of its timers it was.
+    /// The `PathKey` of the handler that set the timer, and the timer's index among the timers that
+    /// this handler set.
     pub(super) set_by: (PathKey, u32),
-    /// Whether it is due and waits in the inbox.
+    /// Whether the timer is due and queued in the inbox.
     pub(super) queued: bool,
 }
 
-/// What a node has handed to the network so far, whatever became of it. Copies that the network made are not counted.
+/// The traffic that a node has handed to the network, whether or not it arrived. Duplicates created
+/// by the network are not counted.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sent {
-    /// Messages.
+    /// The number of messages.
     pub messages: u64,
-    /// Their bytes, as [`Payload::size_bytes`](crate::Payload::size_bytes) has them.
+    /// The total size of the messages in bytes, according to
+    /// [`Payload::size_bytes`](crate::Payload::size_bytes).
     pub bytes: u64,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Node<P: Process> {
     pub(super) spec: Arc<NodeSpec<P>>,
-    /// `None` while the node is down.
+    /// The node's process, or `None` while the node is down.
     pub(super) process: Option<P>,
     pub(super) incarnation: Incarnation,
-    /// Whether a boot of it is in the queue.
+    /// Whether a boot of this node is queued.
     pub(super) boots: bool,
-    /// Why it stopped itself, if it did.
+    /// The reason why the node halted itself, if it did.
     pub(super) halted: Option<String>,
     pub(super) crash_faults: u32,
     pub(super) pause_faults: u32,
-    /// How often it has left without having joined again.
+    /// The number of times that the node has left the cluster without rejoining.
     pub(super) absences: u32,
-    /// How long its handlers take now, before they do anything.
+    /// The current fixed time that each handler takes before it does any work.
     pub(super) service_time: Span,
-    /// Crashes that its own orders will set off.
+    /// The pending crashes that are triggered when the node issues certain `Order`s.
     pub(super) trap: Option<Box<Trap>>,
-    /// How far its wall clock has been stepped.
+    /// The total amount by which the wall clock has been stepped.
     pub(super) clock_jumps: i64,
     pub(super) busy_until: Instant,
     pub(super) inbox: VecDeque<Work<P>>,
-    /// Messages and requests in the inbox.
+    /// The number of messages and requests in the inbox.
     pub(super) inbox_bounded: u32,
     pub(super) ready_at: Option<Instant>,
     pub(super) timers: BTreeMap<TimerHandle, PendingTimer<P>>,
     pub(super) timer_count: u64,
-    /// When the world will look at the timers; an earlier one replaces it, and the old one is then ignored.
+    /// The time of the next wake-up for timers. If an earlier wake-up replaces it, the old one is
+    /// ignored.
     pub(super) wake_at: Option<Instant>,
     pub(super) clock: NodeClock,
     pub(super) random: Stream,
@@ -117,13 +122,13 @@ pub(super) struct Node<P: Process> {
 }
 
 impl<P: Process> Node<P> {
-    /// Whether a handler can start now.
+    /// Returns whether a handler can start now.
     #[inline]
     pub(super) fn is_free(&self, now: Instant) -> bool {
         self.busy_until <= now && self.pause_faults == 0 && self.inbox.is_empty()
     }
 
-    /// The earliest timer that is not waiting in the inbox already.
+    /// Returns the earliest timer that is not already queued in the inbox.
     pub(super) fn next_timer_due(&self) -> Option<TimerHandle> {
         self.timers
             .iter()

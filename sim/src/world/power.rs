@@ -1,24 +1,24 @@
-//! What [power switches](crate::power) do to nodes.
+//! The effect of [power switches](crate::power) on nodes.
 
 use super::{Pending, World};
 use crate::power::{Power, Switched};
 use crate::{EventId, Fault, NodeId, Observer, Process};
 
-/// What a node has ordered a switch to do.
+/// A node's request to operate a power switch.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct PowerOrder {
     pub(super) by: NodeId,
     pub(super) node: NodeId,
     pub(super) power: Power,
-    /// The event of the handler that ordered it.
+    /// The event whose handler made the request.
     pub(super) cause: EventId,
 }
 
 impl<P: Process> World<P> {
-    /// A switch does what it was ordered to.
+    /// Carries out a request to operate a power switch.
     ///
     /// # Panics
-    /// When there is no such node.
+    /// Panics if the target node does not exist.
     pub(super) fn switch_power(&mut self, order: PowerOrder, observer: &mut impl Observer<P>) {
         let PowerOrder {
             by,
@@ -38,7 +38,8 @@ impl<P: Process> World<P> {
         let crash = Fault::Crash { node };
         let mut active = self.faults.iter_mut();
         match active.find(|it| it.switched.is_some() && it.fault == crash) {
-            // It is off already. The last order says whether it comes back.
+            // The node is already off. The most recent request determines whether it is powered on
+            // again.
             Some(off) => off.switched = Some(switched),
             None => {
                 self.begin_fault(crash, Some((switched, cause)), observer);
@@ -46,8 +47,8 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// The time is over for which a power cycle leaves a node off. Another order may have replaced it, or somebody may have
-    /// switched the node on.
+    /// Restores power at the end of a power cycle, unless a later request has superseded the cycle
+    /// or the node has already been switched on.
     pub(super) fn power_returns(
         &mut self,
         node: NodeId,

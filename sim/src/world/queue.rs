@@ -1,6 +1,7 @@
-//! What is to come: a heap of small keys over a slab.
+//! The event queue, implemented as a heap of small keys over a slab of items.
 //!
-//! Order is (instant, sequence): what was scheduled first comes first, and nothing else decides.
+//! Events are ordered only by (instant, sequence), so events at the same instant run in the order
+//! in which they were scheduled.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
@@ -9,11 +10,12 @@ use slab::Slab;
 
 use crate::Instant;
 
-/// How many bits of a key name the slot: 16 million things to come at a time.
+/// The number of key bits that identify the slot, which allows 16 million pending events.
 const SLOT_BITS: u32 = 24;
 
-/// Instant, sequence number (40 bits: a thousand billion), and slot, from the highest bits down: one comparison of
-/// 128 bits orders by instant and then by sequence, and slots never decide, since no sequence number comes twice.
+/// A queue key that packs the instant, a 40-bit sequence number (about 10¹² values) and the slot,
+/// from most to least significant. A single 128-bit comparison orders keys by instant and then by
+/// sequence. The slot never affects the order, because sequence numbers are unique.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Key(u128);
 
@@ -39,7 +41,8 @@ impl Key {
 #[derive(Clone, Debug)]
 pub(super) struct Queue<T> {
     keys: BinaryHeap<Reverse<Key>>,
-    /// `None` for what was taken out before its time; its key is skipped when it comes up.
+    /// The queued items. An item that was removed early leaves `None`, and its key is skipped when
+    /// it is reached.
     items: Slab<Option<T>>,
     sequence: u64,
 }
@@ -60,13 +63,14 @@ impl<T> Queue<T> {
         self.keys.push(Reverse(Key::new(at, self.sequence, slot)));
     }
 
-    /// When the next item is due.
+    /// Returns the time at which the next item is due.
     #[inline]
     pub(super) fn next_at(&self) -> Option<Instant> {
         self.keys.peek().map(|Reverse(key)| key.at())
     }
 
-    /// The next item, unless it is due after `until`. An item that was taken out leaves a gap: `Some((at, None))`.
+    /// Removes and returns the next item, unless it is due after `until`. An item that was removed
+    /// early is returned as `Some((at, None))`.
     #[inline]
     pub(super) fn pop(&mut self, until: Instant) -> Option<(Instant, Option<T>)> {
         let Reverse(key) = *self.keys.peek()?;
@@ -77,7 +81,7 @@ impl<T> Queue<T> {
         Some((key.at(), self.items.remove(key.slot())))
     }
 
-    /// Takes out the items that `wanted` chooses, in their order, each with the instant it was due.
+    /// Removes the items that satisfy `wanted`, and returns them in order with their due times.
     pub(super) fn take(&mut self, wanted: impl Fn(&T) -> bool) -> Vec<(Instant, T)> {
         let mut keys: Vec<Key> = self.keys.iter().map(|Reverse(key)| *key).collect();
         keys.retain(|key| self.items[key.slot()].as_ref().is_some_and(&wanted));
@@ -87,7 +91,7 @@ impl<T> Queue<T> {
             .collect()
     }
 
-    /// All items with the instants they are due, in no order.
+    /// Returns all items with their due times, in arbitrary order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (Instant, &T)> {
         self.keys
             .iter()

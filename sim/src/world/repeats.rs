@@ -1,20 +1,22 @@
-//! Messages whose transmission a connection has lost, and makes again.
+//! The retransmission of messages that a connection has lost.
 //!
-//! When a message leaves, it is worked out how often it will be lost and when it gets through, as if its link stayed as it is.
-//! Where that comes true, nothing more is to be done. When a fault of links begins or ends, it is worked out anew for what has
-//! not got through yet, from the next transmission on:
+//! When a message is sent, the world computes how many times it will be lost and when it will get
+//! through, assuming that its link does not change. If the link stays the same, nothing more is
+//! needed. When a link fault begins or ends, the computation is repeated for every message that has
+//! not got through yet, starting from its next transmission:
 //!
 //! ```text
 //!   loss of 90 %  ├──────────────────────────────┤ lifted
-//!   transmissions ╳       ╳               ╳      │                      ?  by the link as it is now: it gets through
+//!   transmissions ╳       ╳               ╳      │                      ?  uses the link's current state, and gets through
 //!                 0 ms    200             600    │                   1400
 //! ```
 //!
-//! So a link is held by a loss that is over for as long again as the loss has lasted, at the most: the sender doubles its
-//! patience. Draws are those of the message's path and of how many-th transmission it is, and hang on nothing else.
+//! The sender doubles its timeout after each loss. After a loss fault ends, a link can therefore
+//! stay blocked for up to the duration of the fault. The random samples depend only on the
+//! message's path and the number of the transmission.
 //!
-//! Simplification: what is on its way when its sender crashes is transmitted until it arrives, as if the machine had lost the
-//! process alone.
+//! As a simplification, a message that is in flight when its sender crashes is retransmitted until
+//! it arrives, as if only the process had died and not the machine.
 
 use std::collections::BTreeSet;
 
@@ -28,14 +30,14 @@ use crate::{Datum, EventId, InFlight, Instant, NodeId, Observer, Process, Span};
 /// A message whose first transmission was lost.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Lost {
-    /// The event of its sending.
+    /// The event in which the message was sent.
     pub(super) cause: EventId,
     ends: (NodeId, NodeId),
     left_at: Instant,
     fate: Fate,
-    /// When the transmission is made that gets through, or after which it is given up.
+    /// The time of the last transmission. If that transmission fails, the message is abandoned.
     last_at: Instant,
-    /// How long it travels once it gets through.
+    /// The travel time of the successful transmission.
     way: Span,
 }
 
@@ -55,7 +57,7 @@ impl Lost {
         }
     }
 
-    /// Takes in how it goes on; how long it travels in all.
+    /// Records the planned retransmissions, and returns the message's total travel time.
     fn goes_on(&mut self, passage: &Passage, repeats: Repeats) -> Span {
         self.last_at = self.left_at + repeats.last_after;
         self.way = repeats.way;
@@ -64,7 +66,8 @@ impl Lost {
 }
 
 impl<P: Process> World<P> {
-    /// A connection will transmit a message again, unless a cut has taken it. How long the message travels.
+    /// Registers a message for retransmission, unless a cut has intercepted it, and returns its
+    /// travel time.
     #[cold]
     pub(super) fn repeat(
         &mut self,
@@ -77,7 +80,8 @@ impl<P: Process> World<P> {
         if cut.is_some() {
             return repeats.way;
         }
-        // What arrives damaged has been damaged already, and stays as it is.
+        // A message that arrives corrupted has already been modified, so its fate is not
+        // recomputed.
         if !passage.damaged {
             let now = self.now;
             self.lost.retain(|it| it.last_at >= now);
@@ -86,7 +90,8 @@ impl<P: Process> World<P> {
         travels
     }
 
-    /// A cut has taken a message that was to be transmitted again: once the cut is lifted, it travels as any other.
+    /// Cancels the retransmissions of a message that a cut has intercepted. Once the cut is lifted,
+    /// the message travels like any other.
     pub(super) fn give_to_cut(&mut self, envelope: &mut Envelope<P>) {
         let cause = envelope.cause;
         if let Some(index) = self.lost.iter().position(|it| it.cause == cause) {
@@ -95,7 +100,8 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// A fault of links has begun or ended: what has not got through yet meets links as they are now.
+    /// Recomputes all pending retransmissions for the links' current state, after a link fault has
+    /// begun or ended.
     pub(super) fn transmit_anew(&mut self, observer: &mut impl Observer<P>) {
         let now = self.now;
         self.lost.retain(|it| it.last_at >= now);
@@ -105,7 +111,8 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// What follows a lost message on its connection has waited for it, and is put in order again.
+    /// Recomputes the retransmissions on one link, and reorders the messages that were waiting
+    /// behind them.
     fn transmit_anew_on(&mut self, link: (NodeId, NodeId), observer: &mut impl Observer<P>) {
         let mut on_link = self.queue.take(|pending| match pending {
             Pending::Message(it) => (it.from, it.to) == link && it.connection.is_some(),
@@ -144,7 +151,7 @@ impl<P: Process> World<P> {
         let (from, to) = lost.ends;
         let spec = self.network.link(from, to);
         let is_past = |it: &u32| lost.left_at + repeated_after(spec, *it) < self.now;
-        // The first one was lost, or it would not be here.
+        // Start at 1, because the first transmission is known to have been lost.
         let transmission = (1..).find(|it| !is_past(it)).expect("time is bounded");
         let when = (lost.left_at, &lost.fate);
         let (passage, _) = self.pass((from, to), &mut envelope.message, when, transmission);

@@ -1,4 +1,4 @@
-//! From one node to another: what the network does to a message.
+//! The transmission of messages from one node to another across the network.
 
 use super::{DropReason, Pending, World};
 use crate::network::{LinkKind, LinkSpec, LinkState};
@@ -14,26 +14,27 @@ use crate::{
     Process, Span,
 };
 
-/// A message on its way.
+/// A message in flight.
 #[derive(Clone, Debug)]
 pub(super) struct Envelope<P: Process> {
     pub(super) from: NodeId,
     pub(super) to: NodeId,
     pub(super) message: P::Message,
-    /// What its own effects are drawn by.
+    /// The `PathKey` used to sample the message's random effects.
     pub(super) path: PathKey,
-    /// The event of its sending.
+    /// The event in which the message was sent.
     pub(super) cause: EventId,
-    /// The receiver's life that the connection leads to; `None` for a datagram.
+    /// The receiver's incarnation for this connection, or `None` for a datagram.
     pub(super) connection: Option<Incarnation>,
-    /// The connection will give it up, unless its link gets better: then why. What is sent behind it waits until then.
+    /// The reason why the connection will abandon the message unless the link improves, or `None`
+    /// if the message will get through. Later messages wait until it is abandoned.
     pub(super) given_up: Option<DropReason>,
     pub(super) left_at: Instant,
     pub(super) travels: Span,
 }
 
 impl<P: Process> World<P> {
-    /// The link from one node to another as it is now.
+    /// Returns the current state of the link from one node to another.
     pub fn link_state(&self, from: NodeId, to: NodeId) -> LinkState {
         let (spec, effect) = (self.network.between(from, to), self.link_effect(from, to));
         let mut state = LinkState {
@@ -56,7 +57,8 @@ impl<P: Process> World<P> {
         state
     }
 
-    /// The send event and the arrival time of each message of [`in_flight`](Self::in_flight), unsorted.
+    /// Returns the send event and the arrival time of each message in
+    /// [`in_flight`](Self::in_flight), unsorted.
     pub fn arrivals(&self) -> impl Iterator<Item = (EventId, Instant)> {
         let travelling = self.queue.iter().filter_map(|(at, pending)| match pending {
             Pending::Message(envelope) => Some((envelope.cause, at)),
@@ -65,7 +67,8 @@ impl<P: Process> World<P> {
         travelling.chain(self.held.iter().map(|it| (it.cause, Instant::NEVER)))
     }
 
-    /// Hands a message to the network, `after` the begin of the handler that sends it.
+    /// Hands a message to the network at the offset `after` from the start of the handler that
+    /// sends it.
     pub(super) fn transmit(
         &mut self,
         handler: &Handler,
@@ -142,7 +145,7 @@ impl<P: Process> World<P> {
             left_at,
             travels,
         };
-        // What a copy causes is drawn by itself.
+        // A duplicate has its own `PathKey`, so its random effects are sampled independently.
         let again = again_after.map(|after| (envelope.travels + after, PathKey(fate.spare())));
         match [passage.copy, again] {
             [None, None] => self.put_on_link(envelope, cut, observer),
@@ -150,7 +153,7 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Puts a message on its link, and copies of it behind it.
+    /// Puts a message on its link, followed by its duplicates.
     #[cold]
     fn put_copies(
         &mut self,
@@ -170,8 +173,9 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Lets a message pass a link that has more to it than delay, or that faults strike; `lost` of its transmissions were lost
-    /// before. Returns what a cut does to it, too.
+    /// Computes the effect on a message of a link that has active faults or impairments other than
+    /// delay, given that `lost` transmissions have already been lost. Also returns the effect of
+    /// any cut.
     #[cold]
     pub(super) fn pass(
         &mut self,
@@ -203,7 +207,8 @@ impl<P: Process> World<P> {
         (passage, effect.cut)
     }
 
-    /// Does to a message what the schedule says of it. Returns how long after it a copy arrives, if one does.
+    /// Applies the schedule to a message. Returns the delay after which a duplicate arrives, if
+    /// there is one.
     #[cold]
     fn follow_schedule(
         &mut self,
@@ -217,7 +222,7 @@ impl<P: Process> World<P> {
         let mut again_after = None;
         let travels = &mut passage.travels;
         if !matches!(fate, None | Some(MessageFate::Duplicate(_))) {
-            // What is written down is not worked out anew.
+            // If a schedule determines what happens to a message, the result is never recomputed.
             passage.repeats = None;
         }
         match fate {
@@ -245,7 +250,7 @@ impl<P: Process> World<P> {
         again_after
     }
 
-    /// Puts a message on its link, or does to it what a cut of the link says.
+    /// Puts a message on its link, or drops or holds it if the link is cut.
     #[inline]
     pub(super) fn put_on_link(
         &mut self,
@@ -270,7 +275,8 @@ impl<P: Process> World<P> {
         }
     }
 
-    /// Lets a message arrive then; on a connection not before what was sent earlier.
+    /// Schedules a message to arrive at `arrives_at`, but never before earlier messages on the same
+    /// connection.
     #[inline]
     pub(super) fn put_in_order(&mut self, envelope: Envelope<P>, mut arrives_at: Instant) {
         let (from, to) = (envelope.from, envelope.to);
@@ -281,7 +287,7 @@ impl<P: Process> World<P> {
         self.queue.push(arrives_at, Pending::Message(envelope));
     }
 
-    /// A message has come to its receiver's door.
+    /// Handles a message's arrival at its receiver.
     #[inline]
     pub(super) fn arrive(&mut self, envelope: Envelope<P>, observer: &mut impl Observer<P>) {
         let Envelope {
@@ -330,8 +336,8 @@ impl<P: Process> World<P> {
     }
 }
 
-/// How long a message travels on a plain link, or `None` when its transmission is lost. It is what [`Crossing::pass`] comes to
-/// where there is nothing but a delay.
+/// Returns a message's travel time on a plain link, or `None` if its transmission is lost. This is
+/// equivalent to [`Crossing::pass`] for a link that has only a delay.
 #[inline]
 fn travel_time(spec: &LinkSpec, fate: &Fate) -> Option<Span> {
     let loss = spec.loss_per_million;

@@ -1,4 +1,4 @@
-//! The contract that every disk meets, run on both.
+//! Tests of the contract that every disk must meet, run on both implementations.
 
 use proptest::prelude::*;
 use seedbed_sim::{
@@ -15,7 +15,7 @@ fn on_both_disks(check: impl Fn(&mut dyn Disk)) {
     check(&mut FileDisk::open(directory.path()).expect("a disk"));
 }
 
-/// Runs `steps` on the disk and on the reference: every answer and every content must be the same.
+/// Runs `steps` on the disk and on the reference, and checks that all results and contents match.
 fn meets_the_contract<D: Disk>(disk: D, steps: &[Step]) -> (D, Reference) {
     let mut driver = Driver::new(disk);
     let mut reference = Reference::default();

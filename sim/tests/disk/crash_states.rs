@@ -1,4 +1,4 @@
-//! The states that a crash may leave, one by one and at random.
+//! Tests of the states that a crash can leave, both enumerated and sampled.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +22,7 @@ fn slow_disk(crash: CrashPolicy) -> SimDisk {
     SimDisk::named(config, Seed(1), "n1")
 }
 
-/// A disk with a durable file that holds `content`, open.
+/// Creates a disk with an open, durable file that holds `content`.
 fn with_file(name: &str, content: &[u8]) -> (SimDisk, FileHandle) {
     let mut disk = slow_disk(CrashPolicy::Drop);
     let file = add_file(&mut disk, name, content);
@@ -43,7 +43,7 @@ fn content_of(disk: &mut SimDisk, name: &str) -> Option<Vec<u8>> {
     found.map(|(_, bytes)| bytes)
 }
 
-/// What a file holds in each of the states that a crash now may leave.
+/// Returns a file's contents in every state that a crash could leave now.
 fn all_contents(disk: &SimDisk, name: &str) -> BTreeSet<Option<Vec<u8>>> {
     let images = CrashImages::of(disk, disk.now());
     let mut random = Stream::named(Seed(1), "unused");
@@ -54,7 +54,7 @@ fn all_contents(disk: &SimDisk, name: &str) -> BTreeSet<Option<Vec<u8>>> {
     states.iter().map(content).collect()
 }
 
-/// What a file holds in states drawn by a policy.
+/// Returns a file's contents in crash states sampled with `policy`.
 fn drawn(disk: &SimDisk, policy: CrashPolicy, name: &str) -> BTreeSet<Option<Vec<u8>>> {
     let images = CrashImages::of(disk, disk.now());
     let mut random = Stream::named(Seed(1), policy.name());
@@ -77,7 +77,7 @@ fn a_later_write_survives_while_an_earlier_one_does_not() {
     let expected = texts(&["....", "A...", "..B.", "A.B."]);
     assert_eq!(all_contents(&disk, "data"), expected);
     assert_eq!(drawn(&disk, CrashPolicy::Reorder, "data"), expected);
-    // Both lie in one sector, which has no version with the later one alone.
+    // Both writes are in one sector, so no version contains only the later write.
     let versions = drawn(&disk, CrashPolicy::TornSectors, "data");
     assert_eq!(versions, texts(&["....", "A...", "A.B."]));
 }
@@ -224,7 +224,7 @@ fn many_changes_are_sampled_and_few_are_enumerated() {
         .states(300, &mut random)
         .map(|state| images.describe(&state))
         .collect();
-    // Three of the ten policies have one state each; the others hardly ever repeat themselves.
+    // Three of the ten policies have a single state each, and the others rarely repeat a state.
     assert!(states.len() > 150, "{}", states.len());
     let (nothing, everything) = (
         &images.draw(CrashPolicy::Drop, &mut random),

@@ -1,4 +1,5 @@
-//! Crashes after every step and at every instant that could matter, against the reference.
+//! Tests that crash the disk after every step and at every instant that could affect the result,
+//! and compare it with the reference disk.
 
 use proptest::prelude::*;
 use seedbed_sim::{Disk, DiskConfig, Instant, SimDisk, Span};
@@ -6,13 +7,13 @@ use seedbed_sim::{Disk, DiskConfig, Instant, SimDisk, Span};
 use crate::disk::reference::{Reference, SYNC};
 use crate::disk::steps::{Driver, Step, any_step, config, contents};
 
-/// What happens to the disk in one step of the test.
+/// One step of the test.
 #[derive(Clone, Debug)]
 enum Event {
     Step(Step),
-    /// The next handler begins, this much after the last one was done.
+    /// The next handler begins this long after the previous one ended.
     NextHandler(Span),
-    /// The node crashes, at this many-th of the instants that could matter.
+    /// The node crashes. The index selects one of the candidate crash times.
     Crash(usize),
 }
 
@@ -33,11 +34,11 @@ fn disk() -> SimDisk {
     })
 }
 
-/// The disk under test and the reference, step by step the same.
+/// The disk under test and the reference, kept in lockstep.
 struct Pair {
     driver: Driver<SimDisk>,
     reference: Reference,
-    /// No crash comes before this instant: the last handler was done then.
+    /// The earliest possible crash time, which is when the previous handler ended.
     floor: Instant,
 }
 
@@ -63,7 +64,8 @@ impl Pair {
         }
     }
 
-    /// When a crash could make a difference: at the floor, now, and around the completion of every sync.
+    /// Returns the instants at which a crash could have different results. These are the earliest
+    /// possible crash time, the current time, and the instants around each sync's completion.
     fn instants(&self) -> Vec<Instant> {
         let around = |at: Instant| [at - Span::from_nanos(1), at];
         let completions = self.reference.completions().flat_map(around);
@@ -75,7 +77,8 @@ impl Pair {
         instants
     }
 
-    /// Forks and crashes at each of those instants, and once more at a later one, which must not matter.
+    /// Crashes a fork at each relevant instant, and then again later to check that the second crash
+    /// has no effect.
     fn check_crashes(&self) {
         for at in self.instants() {
             let mut crashed = self.driver.disk.clone();

@@ -1,8 +1,8 @@
-//! What survives a crash of the simulated disk, rule by rule.
+//! Tests of each rule about what survives a crash of the simulated disk.
 
 use seedbed_sim::{Disk, DiskConfig, DiskError, FileHandle, Instant, OpenMode, SimDisk, Span};
 
-/// Latencies that are easy to add up, in nanoseconds: a write takes 10, a sync 100.
+/// Creates a disk with latencies that are easy to add up. A write takes 10 ns, and a sync 100 ns.
 fn slow_disk() -> SimDisk {
     SimDisk::new(DiskConfig {
         write_latency: Span::from_nanos(10),
@@ -20,7 +20,7 @@ fn open(disk: &mut dyn Disk, name: &str) -> FileHandle {
         .expect("opening a file")
 }
 
-/// A disk with a durable, empty file, open.
+/// Creates a disk with an open, durable, empty file.
 fn disk_with_file(name: &str) -> (SimDisk, FileHandle) {
     let mut disk = slow_disk();
     let file = open(&mut disk, name);

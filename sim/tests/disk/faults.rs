@@ -1,4 +1,4 @@
-//! Each fault of a disk, forced, with what programs see of it.
+//! Tests that trigger each disk fault and check what programs observe.
 
 use proptest::prelude::*;
 use seedbed_sim::{
@@ -21,7 +21,7 @@ fn config_with_latencies() -> DiskConfig {
     }
 }
 
-/// A disk with a durable file that holds `content`, open.
+/// Creates a disk with an open, durable file that holds `content`.
 fn with_file(name: &str, content: &[u8]) -> (SimDisk, FileHandle) {
     with_file_on(config_with_latencies(), name, content)
 }
@@ -467,7 +467,7 @@ fn a_chance_is_drawn_by_seed_node_fault_and_instant() {
     let once = failures(1, "n1", 5, "data");
     assert_eq!(once, failures(1, "n1", 5, "data"));
     let count = once.iter().filter(|failed| **failed).count();
-    // Five standard deviations of a binomial with 100 trials at 0.3 are 23.
+    // For a binomial distribution with 100 trials and p = 0.3, five standard deviations are 23.
     assert!(count.abs_diff(30) < 23, "{count}");
     assert_ne!(once, failures(2, "n1", 5, "data"));
     assert_ne!(once, failures(1, "n2", 5, "data"));
@@ -485,7 +485,7 @@ fn faults_go_on_holding_on_an_empty_disk_that_takes_the_place_of_this_one() {
     assert!(disk.read_at(file, 0, &mut [0]).is_err());
 }
 
-/// What happens to the disk in one step of the test.
+/// One step of the test.
 #[derive(Clone, Debug)]
 enum Event {
     Step(Step),
@@ -538,7 +538,8 @@ fn any_event() -> impl Strategy<Value = Event> {
 proptest! {
     #![proptest_config(config(300))]
 
-    /// Nothing panics, the books of space are right, and the same again is the same.
+    /// Checks that nothing panics, that space accounting is correct, and that a rerun gives the
+    /// same results.
     #[test]
     fn a_disk_in_any_trouble_keeps_its_books(
         reverts in any::<bool>(),
@@ -568,7 +569,7 @@ proptest! {
             for number in 0..8 {
                 disk.end_fault(FaultId(number));
             }
-            // Damage that is due is done first.
+            // Perform an operation first, so that any corruption that is due is applied.
             disk.list().unwrap();
             let stored = disk.counters().stored_bytes;
             (contents(&mut disk), stored, answers)

@@ -1,4 +1,4 @@
-//! The promises of the disks, forced one by one and at random.
+//! Tests of the disks' guarantees, both individually and with random operations.
 
 mod contract;
 mod crash_states;

@@ -1,5 +1,5 @@
-//! A disk that is slow and obviously right: a sync keeps a whole copy of the file, and a crash goes back to the last
-//! copy whose sync had completed.
+//! A slow but obviously correct reference disk. A sync saves a full copy of the file, and a crash
+//! restores the last copy whose sync had completed.
 
 use std::collections::BTreeMap;
 
@@ -7,10 +7,10 @@ use seedbed_sim::{DiskCounters, DiskError, Instant, OpenMode, Span};
 
 use crate::disk::steps::{Answer, Name, Pick, Step};
 
-/// What a sync of the reference takes.
+/// The duration of a sync on the reference disk.
 pub(crate) const SYNC: Span = Span::from_nanos(100);
 
-/// A value as it was written, and its copies, each with the instant from which it is durable.
+/// A written value and its synced copies, each with the instant at which it becomes durable.
 #[derive(Clone, Debug, Default)]
 struct Copies<T> {
     written: T,
@@ -33,12 +33,12 @@ impl<T: Clone> Copies<T> {
     }
 }
 
-/// See the module.
+/// The reference disk. See the module documentation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Reference {
     files: Vec<Copies<Vec<u8>>>,
     names: Copies<BTreeMap<String, usize>>,
-    /// All that were ever opened; `None`: closed.
+    /// All handles that were ever opened. A closed handle is `None`.
     handles: Vec<Option<usize>>,
     busy_until: Instant,
     pub(crate) counters: DiskCounters,
@@ -149,13 +149,14 @@ impl Reference {
         self.counters.written_bytes += bytes as u64;
     }
 
-    /// The device does one sync at a time.
+    /// Returns the time at which a sync started at `now` completes, given that the device performs
+    /// one sync at a time.
     fn sync_completes(&mut self, now: Instant) -> Instant {
         self.busy_until = self.busy_until.max(now) + SYNC;
         self.busy_until
     }
 
-    /// Only what was durable `at` this instant is left.
+    /// Crashes the disk, keeping only the data that was durable at `at`.
     pub(crate) fn crash(&mut self, at: Instant) {
         self.files.iter_mut().for_each(|file| file.crash(at));
         self.names.crash(at);
@@ -163,13 +164,13 @@ impl Reference {
         self.busy_until = at;
     }
 
-    /// Every instant at which a sync completes.
+    /// Returns every instant at which a sync completes.
     pub(crate) fn completions(&self) -> impl Iterator<Item = Instant> {
         let of_files = self.files.iter().flat_map(|f| f.syncs.iter().map(|s| s.0));
         of_files.chain(self.names.syncs.iter().map(|s| s.0))
     }
 
-    /// The content of every named file.
+    /// Returns the contents of every named file.
     pub(crate) fn contents(&self) -> Vec<(String, Vec<u8>)> {
         let names = self.names.written.iter();
         names
@@ -177,13 +178,13 @@ impl Reference {
             .collect()
     }
 
-    /// Bytes in files that have a name.
+    /// Returns the total size of the files that have a name, in bytes.
     pub(crate) fn named_bytes(&self) -> u64 {
         let contents = self.contents();
         contents.iter().map(|(_, bytes)| bytes.len() as u64).sum()
     }
 
-    /// Bytes in files that have a name or are open.
+    /// Returns the total size of the files that have a name or are open, in bytes.
     pub(crate) fn named_or_open_bytes(&self) -> u64 {
         let named = self.names.written.values().copied();
         let files: std::collections::BTreeSet<usize> = named

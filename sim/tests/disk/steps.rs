@@ -1,10 +1,12 @@
-//! Random operations on a disk, as data: one list of steps runs on any disk and on the reference.
+//! Random disk operations represented as data, so that the same steps can run on any disk and on
+//! the reference.
 
 use proptest::prelude::*;
 use proptest::test_runner::{Config, RngSeed};
 use seedbed_sim::{Disk, DiskError, FileHandle, OpenMode};
 
-/// One operation. Files are picked among four names, handles among all that were ever opened, closed ones included.
+/// One disk operation. Files are chosen from four names, and handles from all that were ever
+/// opened, including closed ones.
 #[derive(Clone, Debug)]
 pub(crate) enum Step {
     Open(Name, OpenMode),
@@ -25,10 +27,10 @@ pub(crate) enum Step {
 /// A file's name.
 pub(crate) type Name = &'static str;
 
-/// A handle: this many-th of all that were opened, modulo how many there are.
+/// An index into all handles ever opened, taken modulo their number.
 pub(crate) type Pick = usize;
 
-/// Bytes to write: how many, and where counting starts.
+/// The data to write, specified as a length and the first value of an incrementing byte sequence.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Bytes {
     len: usize,
@@ -43,10 +45,10 @@ impl Bytes {
     }
 }
 
-/// What a step returned, where all disks must agree.
+/// The result of a step, on which all disks must agree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) enum Answer {
-    /// Nothing was ever opened, so there was no handle to use.
+    /// The step was skipped because no handle had been opened yet.
     Skipped,
     Done,
     Number(u64),
@@ -56,7 +58,7 @@ pub(crate) enum Answer {
     Refused(DiskError),
 }
 
-/// A disk and all handles it ever gave out.
+/// A disk and all the handles that it has ever issued.
 #[derive(Clone, Debug)]
 pub(crate) struct Driver<D> {
     pub(crate) disk: D,
@@ -127,7 +129,7 @@ fn done(result: Result<(), DiskError>) -> Answer {
     answer(result, |()| Answer::Done)
 }
 
-/// The content of every named file.
+/// Returns the contents of every named file.
 pub(crate) fn contents(disk: &mut dyn Disk) -> Vec<(String, Vec<u8>)> {
     let names = disk.list().expect("listing");
     let read = |name: String| {
@@ -141,7 +143,7 @@ pub(crate) fn contents(disk: &mut dyn Disk) -> Vec<(String, Vec<u8>)> {
     names.into_iter().map(read).collect()
 }
 
-/// Any step. Most writes are short; some cross chunks.
+/// Generates an arbitrary step. Most writes are short, but some cross chunk boundaries.
 pub(crate) fn any_step() -> impl Strategy<Value = Step> {
     let name = || prop::sample::select(vec!["a", "b", "c", "d"]);
     let mode = prop::sample::select(vec![
@@ -170,7 +172,7 @@ pub(crate) fn any_step() -> impl Strategy<Value = Step> {
     ]
 }
 
-/// The same cases at every run.
+/// Returns a test configuration that generates the same cases on every run.
 pub(crate) fn config(cases: u32) -> Config {
     Config {
         cases,

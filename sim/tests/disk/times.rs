@@ -1,11 +1,11 @@
-//! Disks whose operations take what is drawn.
+//! Tests of disks whose operation times are sampled from distributions.
 
 use seedbed_sim::{
     Disk, DiskConfig, DiskFault, DiskFaultKind, DiskTimes, Distribution, FaultId, FilePattern,
     Instant, NodeId, OpenMode, Seed, SimDisk, SlowOperations, Span,
 };
 
-/// Half of the syncs take 1 ms, and one in ten 40 ms or more.
+/// Returns a distribution with a median of 1 ms, in which one sync in ten takes at least 40 ms.
 fn tail() -> Distribution {
     let points = vec![
         (0, Span::from_micros(300)),
@@ -22,7 +22,7 @@ fn disk(times: DiskTimes) -> SimDisk {
     disk
 }
 
-/// How long each of so many syncs takes, with so many reads before each.
+/// Performs `count` syncs, each preceded by `reads` reads, and returns the duration of each sync.
 fn syncs(disk: &mut SimDisk, count: usize, reads: usize) -> Vec<Span> {
     let file = disk.open("log", OpenMode::OpenOrCreate).expect("it opens");
     let mut took = Vec::new();

@@ -1,4 +1,4 @@
-//! The catalog and the code keep each other honest.
+//! Tests that the fault catalog and the code are consistent.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use seedbed_sim::fault::{About, CATALOG, Group};
 
 const ENUM: &str = include_str!("../../src/fault/mod.rs");
 
-/// Where each fault is forced: a test, and the file it is in.
+/// The test that exercises each fault, and the file that contains the test.
 const FORCED: &[(&str, &str, &str)] = &[
     (
         "cut",
@@ -136,7 +136,8 @@ const OF_NODES: &str = include_str!("nodes.rs");
 const CLOCKS: &str = include_str!("clocks.rs");
 const PARTITIONS: &str = include_str!("partitions.rs");
 
-/// The variants of the enum, as its source has them: `CrashAtDiskOperation`.
+/// Returns the names of the `Fault` variants as they appear in the source, such as
+/// `CrashAtDiskOperation`.
 fn variants() -> Vec<&'static str> {
     let (_, body) = ENUM.split_once("pub enum Fault {").expect("the enum");
     let (body, _) = body.split_once("\n}").expect("its end");
@@ -148,12 +149,13 @@ fn variants() -> Vec<&'static str> {
         .collect()
 }
 
-/// Those that have a variant of their own. The faults of disks share one, and their own catalog test.
+/// Returns the faults that have their own variant. Disk faults share a single variant and have a
+/// separate catalog test.
 fn own() -> impl Iterator<Item = &'static About> {
     CATALOG.iter().filter(|about| about.group != Group::Disks)
 }
 
-/// `CrashAtDiskOperation` as `crash-at-disk-operation`.
+/// Converts a variant name such as `CrashAtDiskOperation` to `crash-at-disk-operation`.
 fn kebab(variant: &str) -> String {
     let mut name = String::new();
     for c in variant.chars() {

@@ -1,11 +1,11 @@
-//! Faults of clocks: the wall clock shows them, and timers don't notice.
+//! Tests that clock faults affect the wall clock but not timers.
 
 use seedbed_sim::*;
 
 use crate::lab::*;
 use crate::probe::*;
 
-/// What A's wall clock shows now, as nanoseconds ahead of the world's time.
+/// Returns how far node A's wall clock is ahead of world time, in nanoseconds.
 fn wall_ahead(lab: &mut Lab) -> i64 {
     lab.ask(A, Ask::Clock);
     let now = lab.world.now();
@@ -70,7 +70,7 @@ fn a_frozen_clock_stands_still_and_is_right_again_afterwards() {
     let freeze = lab.inject(Fault::ClockFreeze { node: A });
     lab.until(25);
     assert_eq!(wall_ahead(&mut lab), -15 * MS);
-    // What comes meanwhile does not move it.
+    // A second freeze does not change the frozen reading.
     let second = lab.inject(Fault::ClockFreeze { node: A });
     lab.until(30);
     lab.lift(freeze);
@@ -80,7 +80,8 @@ fn a_frozen_clock_stands_still_and_is_right_again_afterwards() {
     assert_eq!(wall_ahead(&mut lab), 0);
 }
 
-/// Within one handler, too, a frozen clock shows one time; the monotonic clock goes on.
+/// Checks that a frozen wall clock stays constant even within a handler, while the monotonic clock
+/// keeps running.
 #[test]
 fn timers_and_the_monotonic_clock_do_not_notice_what_the_wall_clock_does() {
     let mut lab = Lab::fifo();

@@ -1,4 +1,4 @@
-//! Faults of links, as settings of a link and as faults that begin and end.
+//! Tests of link impairments, both as permanent link settings and as temporary faults.
 
 use seedbed_sim::*;
 
@@ -22,7 +22,7 @@ fn impaired(spec: LinkSpec, impairments: Impairments) -> Lab {
     }))
 }
 
-/// Lets node A send `count` messages, one each millisecond from now on, and waits.
+/// Has node A send `count` messages, one per millisecond starting now, and then waits.
 fn send_each_ms(lab: &mut Lab, count: u64) {
     let begin = lab.world.now().as_nanos() / 1_000_000;
     for n in 0..count {
@@ -32,7 +32,7 @@ fn send_each_ms(lab: &mut Lab, count: u64) {
     lab.until(begin + count + 100_000);
 }
 
-/// When each message reached B.
+/// Returns the time at which each message reached B.
 fn arrivals(lab: &Lab) -> Vec<Instant> {
     let heard = lab.ear.notes.iter().filter(|(_, node, _)| *node == B);
     let messages = heard.filter(|(_, _, note)| matches!(note, Heard::Message { .. }));
@@ -66,7 +66,8 @@ fn jitter_makes_each_message_late_by_a_time_of_its_own_in_one_direction() {
     assert_eq!(arrivals(&lab).last(), Some(&(begin + Span::from_millis(5))));
 }
 
-/// A link whose delays were measured: half of the messages within 2 ms, one in a hundred later than 40 ms.
+/// The link uses a measured delay distribution, in which half of the messages take at most 2 ms and
+/// 1% take more than 40 ms.
 #[test]
 fn a_link_delays_as_a_measured_table_says() {
     let points = [(0, 1), (500_000, 2), (990_000, 40), (1_000_000, 200)];
@@ -85,7 +86,8 @@ fn a_link_delays_as_a_measured_table_says() {
         }
     }
     assert_eq!(late[0], 400);
-    // Five standard deviations of a binomial with 400 trials at one half are 50; at one hundredth, 10.
+    // For 400 trials, five standard deviations are 50 at a probability of one half, and 10 at one
+    // hundredth.
     assert!((150..=250).contains(&late[1]), "{late:?}");
     assert!((1..=14).contains(&late[2]), "{late:?}");
 }
@@ -121,7 +123,8 @@ fn a_duplicated_datagram_arrives_twice_and_a_connection_drops_the_copy() {
     }
 }
 
-/// What a copy causes is drawn by itself: the answers to both take ways of their own.
+/// A duplicate's fate is sampled independently of the original's, so the two arrive at different
+/// times.
 #[test]
 fn a_copy_travels_by_itself() {
     let jitter = Distribution::uniform(Span::from_millis(1), Span::from_millis(50)).unwrap();
@@ -158,7 +161,8 @@ fn a_datagram_that_is_held_back_is_overtaken_and_a_connection_waits_for_it() {
         assert_eq!(lab.ear.numbers_at(B), expected);
         assert_eq!(arrivals(&lab).last(), Some(&ms(25)));
     }
-    // As a setting of the link: about a third is held back.
+    // When reordering is configured on the link itself, about a third of the messages are held
+    // back.
     let own = Impairments {
         reorder_per_million: 333_333,
         reorder_by: by,
@@ -191,7 +195,7 @@ fn damage_that_a_checksum_sees_drops_a_datagram_and_delays_a_connection() {
     send_each_ms(&mut lab, 30);
     assert_eq!(lab.ear.numbers_at(B), (1..=30).collect::<Vec<_>>());
     assert!(*arrivals(&lab).last().unwrap() >= ms(205));
-    // Nothing but damage: it is given up, and the trace says why.
+    // If every transmission is corrupted, the message is dropped and the trace records the reason.
     corrupt(&mut lab, CERTAIN);
     lab.ask(A, Ask::Send { to: B, count: 1 });
     lab.until(500_000);
@@ -222,7 +226,7 @@ fn damage_that_no_checksum_sees_arrives() {
     }
 }
 
-/// 4 bytes at 1,000 bytes a second take 4 ms, and then the way.
+/// At 1,000 bytes per second, a 4-byte message takes 4 ms to transmit, plus the link's delay.
 #[test]
 fn a_rate_lets_messages_wait_for_each_other() {
     let rate = Rate {
@@ -243,7 +247,7 @@ fn a_rate_lets_messages_wait_for_each_other() {
     lab.ask(A, Ask::Send { to: B, count: 2 });
     lab.until(200);
     assert_eq!(arrivals(&lab)[3..], [105, 105].map(ms));
-    // As a setting; a fault that limits less changes nothing.
+    // If the link's own settings limit the rate, a fault with a higher limit has no effect.
     let own = Impairments {
         rate: Some(rate),
         ..Impairments::default()
@@ -270,7 +274,7 @@ fn a_full_queue_drops_datagrams_and_lets_a_connection_try_again() {
         }),
         ..Impairments::default()
     };
-    // One that leaves and one that waits take 8 bytes; the third finds no room.
+    // One message in transmission and one waiting fill the 8-byte queue, so the third does not fit.
     let mut lab = impaired(datagrams(), own);
     lab.ask(A, Ask::Send { to: B, count: 4 });
     lab.until(1_000);
@@ -280,11 +284,12 @@ fn a_full_queue_drops_datagrams_and_lets_a_connection_try_again() {
     lab.ask(A, Ask::Send { to: B, count: 4 });
     lab.until(1_000);
     assert_eq!(lab.ear.numbers_at(B), [1, 2, 3, 4]);
-    // What is transmitted again takes no place in the queue.
+    // Retransmissions take no space in the queue.
     assert_eq!(arrivals(&lab), [9, 13, 209, 209].map(ms));
 }
 
-/// How many of 20,000 datagrams are lost at 10 %, and in how many runs.
+/// Returns how many of 20,000 datagrams are lost at a 10% loss rate, and the number of bursts of
+/// losses.
 fn losses(correlation_per_million: u32, as_fault: bool) -> (usize, usize) {
     let own = if as_fault { 0 } else { correlation_per_million };
     let spec = LinkSpec {
@@ -330,7 +335,8 @@ fn correlated_losses_come_in_bursts_and_are_as_many() {
             (mean / expected - 1.0).abs() < 0.08,
             "{correlation}: {mean}, not {expected}"
         );
-        // The deviation of the count grows by √((1 + ρ) / (1 - ρ)): 42 without, 112 at 75 %; five of them.
+        // Correlation scales the count's standard deviation by √((1 + ρ) / (1 - ρ)), from 42
+        // without correlation to 112 at 75%. The tolerance is five standard deviations.
         assert!(
             count.abs_diff(2_000) < 560,
             "{correlation}: {count} of 20,000"
@@ -339,7 +345,7 @@ fn correlated_losses_come_in_bursts_and_are_as_many() {
     assert_eq!(losses(750_000, false), losses(750_000, true));
 }
 
-/// The line's memory is part of the world: a fork goes on as its original does.
+/// A link's state is part of the world, so a fork must continue exactly as the original does.
 #[test]
 fn a_fork_remembers_the_line() {
     let own = Impairments {
@@ -369,7 +375,7 @@ fn a_fork_remembers_the_line() {
     assert_eq!(arrivals(&lab), arrivals(&fork));
 }
 
-/// A world whose links have nothing wrong with them and one whose faults strike another link do the same.
+/// Faults on one link must not change the behaviour of another link.
 #[test]
 fn faults_elsewhere_do_not_change_what_a_link_draws() {
     let jitter = Distribution::log_normal(Span::from_millis(5), 0.7).unwrap();

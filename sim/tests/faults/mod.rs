@@ -1,4 +1,4 @@
-//! The fault vocabulary: each line of it forced, and its effect seen.
+//! Tests that inject every kind of fault and check its effect.
 
 mod catalog;
 mod clocks;

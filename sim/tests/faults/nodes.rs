@@ -1,4 +1,4 @@
-//! Faults of nodes, and of who belongs to the cluster.
+//! Tests of node faults and of changes to cluster membership.
 
 use seedbed_sim::*;
 
@@ -29,8 +29,8 @@ fn a_crash_after_a_send_lets_that_message_out_and_nothing_behind_it() {
     assert_eq!(lab.world.node_state(A), NodeState::Up);
 }
 
-/// The handler writes, syncs, tells, writes, tells. After the first word the node is gone: the second write is not on the
-/// disk, and takes no time.
+/// The handler writes, syncs, sends, writes and sends again. The node crashes after the first send,
+/// so the second write never reaches the disk and takes no time.
 #[test]
 fn after_a_crash_at_a_send_no_disk_operation_happens() {
     let mut lab = Lab::fifo();
@@ -47,7 +47,8 @@ fn after_a_crash_at_a_send_no_disk_operation_happens() {
     assert_eq!(lab.ear.numbers_at(B), [1]);
     let records = &lab.ear.records;
     let crash = records.iter().find(|it| it.kind == RecordKind::Crash);
-    // The sync of one KiB takes 4 ms; the crash comes with it, and so does the message.
+    // Syncing one KiB takes 4 ms. The message is sent, and the node crashes, when the sync
+    // completes.
     assert_eq!(crash.unwrap().detail, ms(4).as_nanos());
     assert_eq!(lab.ear.first_message_at(B), Some(ms(9)));
     lab.lift(fault);
@@ -116,7 +117,7 @@ fn a_slow_node_takes_so_many_times_as_long() {
     let slower = lab.inject(Fault::Slow { node: B, factor: 3 });
     lab.ask(A, Ask::Send { to: B, count: 2 });
     lab.until(100);
-    // Notes are made after the service time: 30 ms each.
+    // Each note is recorded after its handler's service time of 30 ms.
     let heard: Vec<Instant> = lab.ear.notes.iter().map(|(at, ..)| *at).collect();
     assert_eq!(heard[2..], [10 + 5 + 30, 10 + 5 + 60].map(ms));
     lab.lift(slower);
@@ -150,7 +151,8 @@ fn a_site_goes_down_and_comes_back_together() {
     assert_eq!(states(&lab), [NodeState::Up; 3]);
 }
 
-/// With the disk the node finds what it had synced; without, nothing.
+/// A node that keeps its disk recovers the data that it had synced. A node with a new disk recovers
+/// nothing.
 #[test]
 fn a_node_that_is_replaced_boots_with_an_empty_disk() {
     for (fault, expected) in [

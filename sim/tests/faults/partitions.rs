@@ -1,4 +1,4 @@
-//! Partitions by hand and by the name of their shape.
+//! Tests of partitions, specified either explicitly or by a named shape.
 
 use std::collections::BTreeSet;
 
@@ -34,7 +34,7 @@ fn shape(shape: PartitionShape, count: u32) -> Fault {
     }
 }
 
-/// Who reaches whom, by trying: the pairs that can't.
+/// Sends a message between every pair of nodes, and returns the pairs for which it does not arrive.
 fn apart(lab: &mut Lab) -> BTreeSet<(u32, u32)> {
     let count = lab.world.node_count() as u32;
     lab.ear.notes.clear();
@@ -57,7 +57,7 @@ fn apart(lab: &mut Lab) -> BTreeSet<(u32, u32)> {
     apart
 }
 
-/// The pairs between two sets of nodes, both ways.
+/// Returns all pairs between two sets of nodes, in both directions.
 fn between(one: &[u32], other: &[u32]) -> BTreeSet<(u32, u32)> {
     let pairs = one
         .iter()
@@ -77,7 +77,8 @@ fn each_shape_of_a_partition_parts_whom_it_says() {
         (PartitionShape::MinorityThird, between(&[0], &[1, 2, 3, 4])),
         (PartitionShape::Bridge, between(&[0, 1], &[2, 3])),
         (PartitionShape::NonTransitive, between(&[0], &[4])),
-        // Each hears itself and its two neighbours in the ring, a majority of five.
+        // Each node receives from itself and its two neighbours in the ring. These three form a
+        // majority of the five nodes.
         (
             PartitionShape::MajoritiesRing,
             [
@@ -106,7 +107,8 @@ fn each_shape_of_a_partition_parts_whom_it_says() {
     }
 }
 
-/// In a ring of any size every node hears a majority, itself included, and no two the same one.
+/// In a ring of any size, every node receives from a majority that includes itself, and no two
+/// nodes have the same majority.
 #[test]
 fn in_a_ring_of_majorities_no_two_nodes_hear_the_same() {
     for count in 3..=9 {
@@ -189,7 +191,8 @@ fn shapes_for_too_few_nodes_are_refused() {
     }
 }
 
-/// a hears b and is not heard; messages on their way are held as the fault says.
+/// The partition is one-way: a receives from b, but b does not receive from a. Messages in flight
+/// are held or lost, as the fault specifies.
 #[test]
 fn any_relation_can_be_cut_by_hand_and_holds_or_loses_what_is_on_its_way() {
     for (in_flight, expected) in [(InFlight::Lost, vec![]), (InFlight::Held, vec![1])] {

@@ -1,4 +1,5 @@
-//! Crashes, halts and restarts: what dies, what was said before, what comes back.
+//! Tests of crashes, halts and restarts, covering what is lost, which earlier messages are still
+//! sent, and what is recovered.
 
 use seedbed_sim::*;
 
@@ -167,8 +168,9 @@ fn faults_that_make_no_sense_are_refused_and_change_nothing() {
     assert!(lab.world.faults().is_empty());
 }
 
-/// The kill falls at 4 ms, in the sync; another crash comes at 2 ms, before the first is even visible. The earlier counts:
-/// nothing of the handler has left, and the node comes back once both faults are lifted.
+/// A crash at a disk operation is due at 4 ms, during the sync, but another crash occurs at 2 ms,
+/// before the first one is visible. The earlier crash takes effect, so none of the handler's
+/// messages are sent. The node restarts once both faults are lifted.
 #[test]
 fn of_a_kill_that_lies_ahead_and_a_crash_before_it_the_earlier_counts() {
     for lift_the_kill_first in [true, false] {
@@ -219,7 +221,8 @@ fn of_a_kill_that_lies_ahead_and_a_crash_before_it_the_earlier_counts() {
     }
 }
 
-/// The same without the second crash: the sync was done, so the write is there and what stood behind the sync has left.
+/// Without a second crash, the sync completes before the kill. The write is therefore durable, and
+/// the message that followed the sync is sent.
 #[test]
 fn a_kill_after_a_sync_keeps_what_the_sync_made_durable() {
     let mut lab = Lab::fifo();
@@ -267,7 +270,7 @@ fn of_two_kills_that_are_armed_the_sooner_comes_first_whatever_their_order() {
             .collect();
         assert_eq!(triggered, [2], "armed in the order {operations:?}");
         assert_eq!(lab.ear.numbers_at(B), Vec::<u32>::new());
-        // The other one still waits, and gets the next life.
+        // The other crash fault is still armed, and affects the next incarnation.
         let sooner = kills[operations.iter().position(|one| *one == 2).unwrap()];
         lab.lift(sooner);
         lab.until(20);
@@ -283,7 +286,8 @@ fn of_two_kills_that_are_armed_the_sooner_comes_first_whatever_their_order() {
     }
 }
 
-/// A storm found it: the second one had nothing left to count, and the next order made its counter fall below zero.
+/// A regression test for a bug found by random fault injection. The second crash fault's counter
+/// had already reached zero, and the next `Order` made it underflow.
 #[test]
 fn of_two_kills_at_one_operation_the_second_strikes_at_the_next() {
     let mut lab = Lab::fifo();
@@ -381,7 +385,8 @@ fn a_message_that_had_left_arrives_though_its_sender_has_died() {
     assert_eq!(lab.world.node_state(A), NodeState::Down);
 }
 
-/// A message that had arrived and waited once went without a word when its receiver crashed.
+/// A regression test. A message waiting in an inbox used to be dropped without being reported when
+/// its receiver crashed.
 #[test]
 fn what_waits_in_the_inbox_of_a_node_that_crashes_is_dropped_and_told() {
     let mut lab = Lab::fifo();

@@ -1,4 +1,4 @@
-//! The rules of the world, each forced by a test.
+//! Tests of each rule of the world.
 
 mod crashes;
 mod network;

@@ -1,4 +1,4 @@
-//! What lies between nodes: order, loss, delay, cuts.
+//! Tests of the network, covering ordering, loss, delay and cuts.
 
 use seedbed_sim::*;
 
@@ -179,8 +179,9 @@ fn loss(per_million: u32) -> Fault {
     }
 }
 
-/// Found by a storm: most transmissions were lost for a second, and links were silent for twenty more, since all that would
-/// become of a message was drawn when it left. Clusters did not come to rest, though nothing was wrong any more.
+/// A regression test for a bug found by random fault injection. After one second of heavy loss,
+/// links stayed silent for another twenty seconds, because all of a message's retransmissions were
+/// sampled when it was sent. Clusters failed to settle even though the fault had ended.
 #[test]
 fn a_loss_that_is_over_holds_a_connection_no_longer_than_it_has_lasted() {
     let mut lab = Lab::fifo();
@@ -202,7 +203,7 @@ fn a_transmission_that_is_repeated_meets_the_link_as_it_is_by_then() {
     lab.ask(A, Ask::Send { to: B, count: 1 });
     lab.until(10);
     lab.lift(first);
-    // It will be repeated at 200 ms, and is lost once more; then at 600 ms.
+    // The message is retransmitted at 200 ms, is lost again, and is then retransmitted at 600 ms.
     lab.until(190);
     let second = lab.inject(loss(1_000_000));
     lab.until(210);
@@ -266,14 +267,16 @@ fn what_a_cut_holds_arrives_in_its_order_behind_it() {
     }
     lab.until(40);
     lab.lift(cut);
-    // Sent after the cut, and still behind what it held.
+    // This message is sent after the cut is lifted, but must still arrive after the messages that
+    // the cut held.
     lab.ask(A, Ask::Send { to: B, count: 1 });
     lab.until(500);
     assert_eq!(lab.ear.numbers_at(B), (1..=10).collect::<Vec<_>>());
     assert!(lab.ear.first_message_at(B).unwrap() > ms(40));
 }
 
-/// The first message is delayed by a second; the second is sent when the delay is over, and must not overtake it.
+/// The first message is delayed by a second. The second message is sent after the delay fault is
+/// lifted, and must not overtake the first.
 #[test]
 fn a_connection_keeps_its_order_when_a_delay_is_lifted() {
     let mut lab = Lab::fifo();
@@ -332,7 +335,7 @@ fn a_cut_that_loses_takes_what_another_cut_holds() {
     assert_eq!(lab.ear.numbers_at(B), [2]);
 }
 
-/// A delay that was 20 s for one message must not hold up the connection that a restarted receiver makes.
+/// A 20 s delay of one message must not hold up the new connection to a restarted receiver.
 #[test]
 fn a_new_connection_does_not_wait_behind_a_dead_one() {
     let mut lab = Lab::fifo();

@@ -1,4 +1,4 @@
-//! A node by itself: its handlers, its inbox, its timers and clocks, and pauses.
+//! Tests of a single node, covering its handlers, inbox, timers, clocks and pauses.
 
 use seedbed_sim::*;
 
@@ -241,7 +241,7 @@ fn the_inbox_is_bounded_while_its_node_is_paused_too() {
     assert_eq!(lab.world.queued(B), 0);
 }
 
-/// Hears when handlers ran and when messages waited for one.
+/// An observer that records when handlers ran and when messages had to wait for one.
 #[derive(Default)]
 struct Stopwatch {
     handled: Vec<(NodeId, Instant, Instant)>,

@@ -1,11 +1,11 @@
-//! One seed is one run.
+//! Checks that a seed fully determines a run.
 
 use seedbed_sim::*;
 
 use crate::lab::*;
 use crate::probe::*;
 
-/// A busy world: jitter, loss, syncs, timers, and a crash.
+/// Returns a busy world with jitter, loss, syncs, timers and a crash.
 fn busy(trace: TraceLevel) -> World<Probe> {
     let delay = Distribution::exponential(Span::from_millis(3)).unwrap();
     let spec = LinkSpec {
@@ -80,7 +80,8 @@ fn one_seed_gives_one_digest_at_every_level_however_the_world_is_driven() {
     drop(original);
 }
 
-/// The world's own digest, without any protocol: a change says that this kernel gives another run for the same seed.
+/// Pins the digest of a world without any protocol. A change means that the simulator now produces
+/// a different run for the same seed.
 #[test]
 fn the_digest_of_a_busy_world_is_pinned() {
     let mut world = busy(TraceLevel::Digest);

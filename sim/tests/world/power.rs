@@ -1,4 +1,5 @@
-//! Power switches: one node turns another off, whatever that one is doing.
+//! Tests of power switches, with which one node turns another off regardless of what the target is
+//! doing.
 
 use seedbed_sim::power::{DARK, SWITCHING};
 use seedbed_sim::*;
@@ -8,7 +9,7 @@ use crate::probe::*;
 
 const C: NodeId = NodeId(2);
 
-/// Three nodes that are 5 ms apart. A is the one that orders, and B the one that it is about.
+/// Returns three nodes that are 5 ms apart. Node A powers off node B in these tests.
 fn three() -> Lab {
     let mut spec = links(LinkSpec::fifo(five_ms()));
     spec.nodes.push(node("c"));
@@ -45,7 +46,8 @@ fn who_orders_it_waits_until_the_node_is_off_and_it_stays_off_until_it_is_switch
     assert_eq!(lab.ear.first_message_at(C), Some(ms(25)));
     assert_eq!(lab.world.node_state(B), NodeState::Down);
 
-    // The crash goes back to the request, over the fault that stands for the switch.
+    // The crash's chain of causes leads through the fault that represents the switch, back to the
+    // request.
     let [crash] = crashes(&lab)[..] else {
         panic!("one crash");
     };
@@ -92,7 +94,8 @@ fn who_dies_before_the_switch_has_heard_it_has_ordered_nothing() {
     assert_eq!(lab.world.node_state(B), NodeState::Up);
 }
 
-/// A paused node is what a switch is there for: it never wakes up to what it was doing.
+/// Power switches exist to deal with paused nodes. A paused node that is powered off never resumes
+/// its work.
 #[test]
 fn a_paused_node_is_off_and_what_had_waited_for_it_is_gone() {
     let mut lab = three();
@@ -163,7 +166,7 @@ fn what_a_sync_under_way_was_to_keep_is_gone_and_what_a_finished_one_kept_is_the
     lab.until(10);
     switch(&mut lab, Power::Cycle);
     lab.until(18);
-    // It takes 4 ms, and the power goes at 20.
+    // The write takes 4 ms, and the power is cut at 20 ms.
     let late = lab.ask(B, Ask::WriteLater);
     lab.until(1_000);
     assert_eq!(lab.ear.boots(), [0, 0, 0, 1]);
@@ -214,7 +217,7 @@ fn a_node_can_switch_itself_off_and_says_no_more() {
     assert_eq!(lab.ear.numbers_at(C), Vec::<u32>::new());
 }
 
-/// Whatever nodes order, faults from outside strike as they would have without it.
+/// Injected faults must have the same random effects whether or not nodes power each other off.
 #[test]
 fn an_order_changes_nothing_that_is_drawn_for_a_fault() {
     let drawn = |switches: bool| {

@@ -1,4 +1,5 @@
-//! What holds whatever is done to a world: random requests and faults, then the trace is audited.
+//! Properties that must hold for any world. Each test runs random requests and faults, and then
+//! audits the trace.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,16 +12,16 @@ use crate::probe::*;
 
 const NODES: u32 = 3;
 const C: NodeId = NodeId(2);
-/// The last deed comes before this, and then everything is lifted.
+/// The time by which all actions have been performed. All faults are then lifted.
 const HEALED: Instant = Instant::from_millis(2_000);
-/// By now nothing happens any more.
+/// The time by which all activity has stopped.
 const QUIET: Instant = Instant::from_millis(600_000);
 
 #[derive(Clone, Debug)]
 enum Deed {
     Ask(NodeId, Ask),
     Inject(Fault),
-    /// Lift the n-th of the faults that hold, in turn.
+    /// Lifts the n-th active fault, modulo the number of active faults.
     Lift(usize),
 }
 
@@ -29,7 +30,7 @@ fn any_node() -> impl Strategy<Value = NodeId> {
 }
 
 fn any_span(millis_max: u64) -> impl Strategy<Value = Span> {
-    // Equal instants are where order matters most, so they come often.
+    // Ordering matters most for simultaneous events, so zero spans are generated often.
     prop_oneof![
         Just(Span::ZERO),
         (0..millis_max).prop_map(Span::from_millis),
@@ -72,7 +73,7 @@ fn any_in_flight() -> impl Strategy<Value = InFlight> {
     prop_oneof![Just(InFlight::Lost), Just(InFlight::Held)]
 }
 
-/// What a link can do to messages besides losing and delaying them.
+/// Generates a link fault other than loss or delay.
 fn any_impairment() -> impl Strategy<Value = Fault> {
     let any_chance = || prop_oneof![Just(1_000_000_u32), 0..=1_000_000_u32];
     let any_rate =
@@ -104,7 +105,8 @@ fn any_impairment() -> impl Strategy<Value = Fault> {
     ]
 }
 
-/// Crashes that wait for something, nodes that are slow or go, clocks that are wrong on the wall, partitions by shape.
+/// Generates one of the remaining faults: triggered crashes, slow or departing nodes, wall-clock
+/// errors, and partitions by shape.
 fn any_other_fault() -> impl Strategy<Value = Fault> {
     let shapes: Vec<PartitionShape> = PartitionShape::ALL.iter().map(|(_, it)| *it).collect();
     prop_oneof![
@@ -180,7 +182,8 @@ fn any_deed() -> impl Strategy<Value = Deed> {
     ]
 }
 
-/// What is done, each so long after the one before; all of it before [`HEALED`].
+/// Generates actions, each with its delay after the previous one. All of them occur before
+/// [`HEALED`].
 fn any_deeds() -> impl Strategy<Value = Vec<(Span, Deed)>> {
     prop::collection::vec((any_span(25), any_deed()), 1..60)
 }
@@ -212,8 +215,9 @@ fn spec(trace: TraceLevel) -> WorldSpec<Probe> {
     }
 }
 
-/// Does the deeds, lifts what is left, crashes and restarts every node (which ends what nobody answered), and lets the
-/// world come to rest. `middle` is called with the world after each deed.
+/// Performs the actions, lifts the remaining faults, crashes and restarts every node to end any
+/// unanswered requests, and lets the world settle. `middle` is called with the world after each
+/// action.
 fn run(
     trace: TraceLevel,
     deeds: &[(Span, Deed)],
@@ -230,7 +234,7 @@ fn run(
                 world.invoke(node, ask, PathKey::of_name("test", index as u64), ear);
             }
             Deed::Inject(fault) => {
-                // Drifts may add up to a clock that stands still, and are refused then.
+                // A drift is rejected if the combined drifts would stop the clock.
                 let _ = world.inject(fault, ear);
             }
             Deed::Lift(index) => {
@@ -260,12 +264,13 @@ fn digest(world: &World<Probe>) -> (u64, Option<u64>) {
     (world.trace().count(), world.trace().digest())
 }
 
-/// What is wrong with a run that has come to rest, if anything.
+/// Checks the invariants of a run that has settled.
 fn audit(world: &World<Probe>, ear: &Ear) -> Result<(), TestCaseError> {
     let mut invoked = BTreeSet::new();
     let mut replied = BTreeMap::new();
     let mut sends: BTreeMap<EventId, u32> = BTreeMap::new();
-    // A connection ends with its sender's life, so order is kept among what one life sent.
+    // A connection ends when its sender crashes, so order is preserved only among the messages of
+    // one incarnation.
     let mut lives: BTreeMap<NodeId, u64> = BTreeMap::new();
     let mut sent_in_life: BTreeMap<EventId, u64> = BTreeMap::new();
     let mut last_delivered: BTreeMap<(NodeId, NodeId, u64), EventId> = BTreeMap::new();
@@ -310,7 +315,7 @@ fn audit(world: &World<Probe>, ear: &Ear) -> Result<(), TestCaseError> {
         "one answer each: {replied:?}"
     );
     prop_assert_eq!(ear.replies.len(), invoked.len());
-    // A datagram may be doubled on its way, and then each of the two ends.
+    // A datagram may be duplicated in transit, in which case each copy has its own outcome.
     let ends_max = |event: &EventId| {
         let record = world.trace().get(*event).expect("of this trace");
         1 + u32::from((record.node, record.peer) == (A, C))
@@ -362,8 +367,8 @@ proptest! {
         let off = run(TraceLevel::Off, &deeds, &mut Ear::default(), |_, _, _| {});
         prop_assert_eq!(digest(&off), (plain.trace().count(), None));
 
-        // A few steps one by one after each deed change nothing, nor does going on in a fork and letting the original
-        // run away meanwhile.
+        // The run must be unaffected by single-stepping after each action, and by continuing in a
+        // fork while the original keeps running.
         let fork_at = fork_at.index(deeds.len());
         let forked = run(TraceLevel::Digest, &deeds, &mut Ear::default(), |index, world, ear| {
             let next = deeds.get(index + 1).map_or(Span::ZERO, |(after, _)| *after);

@@ -1,4 +1,4 @@
-//! The fate of single messages, named by what they are.
+//! Tests of schedules, which predetermine what happens to individual messages.
 
 use seedbed_sim::*;
 
@@ -24,7 +24,7 @@ fn datagrams() -> WorldSpec<crate::probe::Probe> {
     links(LinkSpec::datagram(five_ms()))
 }
 
-/// When b heard which number.
+/// Returns the message numbers that node B received, with their arrival times.
 fn heard(lab: &Lab) -> Vec<(Instant, u32)> {
     let at_b = lab.ear.notes.iter().filter(|(_, node, _)| *node == B);
     at_b.filter_map(|(at, _, note)| match note {
@@ -34,7 +34,7 @@ fn heard(lab: &Lab) -> Vec<(Instant, u32)> {
     .collect()
 }
 
-/// Five messages from a to b, all at once, under a schedule.
+/// Sends five messages at once from node A to node B, using the given schedule.
 fn five(spec: WorldSpec<crate::probe::Probe>, schedule: &[ScheduledMessage]) -> Lab {
     let mut lab = Lab::new(spec);
     lab.world.schedule(schedule);
@@ -145,7 +145,8 @@ fn a_schedule_does_not_overrule_a_cut() {
     assert_eq!(lab.ear.drops(), [DropReason::Cut]);
 }
 
-/// What is written down of a drawn run, given to a run of another seed as its schedule, makes the same deliveries of it.
+/// Using the message log of a random run as the schedule for a run with another seed reproduces the
+/// same deliveries.
 #[test]
 fn a_log_of_messages_is_a_schedule_that_repeats_the_run_under_any_seed() {
     let drawn = links(LinkSpec {

@@ -1,7 +1,9 @@
-//! A directory that may only be read, as a disk.
+//! A disk backed by a read-only directory.
 //!
-//! Engines write when they open a store: they cut off what a crash has left, or begin a new log. Here that goes to memory, page by page, and the
-//! directory stays as it is. So a store on a read-only mount, or another user's, can be read like any other.
+//! Engines write when they open a store, either to truncate incomplete data left by a crash or to
+//! start a new log. This disk keeps such writes in memory, page by page, and leaves the directory
+//! unchanged. A store on a read-only mount, or one that belongs to another user, can therefore be
+//! read like any other.
 
 use std::collections::BTreeMap;
 use std::fs::{self, File, TryLockError};
@@ -15,32 +17,33 @@ use crate::{FileHandle, Span, SyncTicket};
 
 const PAGE_BYTES: u64 = 4096;
 
-/// A directory that may only be read. What is written to it stays in memory.
+/// A disk backed by a read-only directory. Writes are kept in memory.
 pub struct ReadOnlyDisk {
     directory: PathBuf,
-    /// Held for its lock, where there is one.
+    /// The lock file, if there is one, which is kept open to hold the lock.
     _lock: Option<File>,
     names: BTreeMap<String, usize>,
-    /// Files are never given back: a command opens a few.
+    /// All files. They are never released, because a command opens only a few.
     files: Vec<Contents>,
     open: Vec<Option<usize>>,
     tickets: u64,
     counters: DiskCounters,
 }
 
-/// A file with what was written to it.
+/// A real file, overlaid with the writes made to it.
 struct Contents {
     name: String,
     base: Option<File>,
-    /// How much of the real file still counts.
+    /// The length of the initial part of the real file that is still valid.
     base_len: u64,
     len: u64,
-    /// By number: pages that differ from the real ones.
+    /// The pages that differ from the real file, by page number.
     pages: BTreeMap<u64, Vec<u8>>,
 }
 
 impl ReadOnlyDisk {
-    /// Takes a directory that another process may read too, and none may write.
+    /// Opens a directory with a shared lock, so that other processes may read it but none may write
+    /// to it.
     pub fn open(directory: impl AsRef<Path>) -> Result<Self, DiskError> {
         let directory = directory.as_ref();
         let lock = File::open(directory.join(LOCK_NAME)).ok();
@@ -95,7 +98,8 @@ impl ReadOnlyDisk {
 }
 
 impl Contents {
-    /// Fills bytes from one place on, which lie within a page if any was written.
+    /// Fills `buffer` from `offset`. If anything has been written to the file, the range must lie
+    /// within one page.
     fn read_page(&mut self, offset: u64, buffer: &mut [u8]) -> Result<(), DiskError> {
         let within = (offset % PAGE_BYTES) as usize;
         if let Some(page) = self.pages.get(&(offset / PAGE_BYTES)) {
@@ -188,7 +192,7 @@ impl Disk for ReadOnlyDisk {
         let mut done = 0;
         while done < count {
             let at = offset + done as u64;
-            // In one go where nothing was written.
+            // A file that has not been written to can be read in a single step.
             let room = match file.pages.is_empty() {
                 true => count,
                 false => (PAGE_BYTES - at % PAGE_BYTES) as usize,
@@ -263,7 +267,8 @@ mod tests {
     use super::*;
     use crate::FileDisk;
 
-    /// Whatever is done to a copy of the same files on a real disk shows here too, and the directory stays as it was.
+    /// Checks that operations give the same results as on a real disk with a copy of the same
+    /// files, and that the directory is unchanged.
     #[test]
     fn it_behaves_like_a_disk_and_changes_nothing() {
         let [real, kept] = [(); 2].map(|()| tempfile::tempdir().expect("a directory"));
@@ -299,7 +304,7 @@ mod tests {
             let made = disk.open("c", OpenMode::CreateNew).expect("it is new");
             disk.append(made, b"c").expect("a write");
             disk.remove("b").expect("it is gone");
-            // Whoever has it open still has it.
+            // A removed file is still readable through an open handle.
             look(disk);
             seen.push((told, disk.list()));
         }

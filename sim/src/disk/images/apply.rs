@@ -1,14 +1,14 @@
-//! Building the content of a file from what is durable and what survives.
+//! Builds a file's contents from its durable data and the changes that survive.
 
 use super::state::{ChangeState, FileState, Fill};
 use crate::disk::chunks::Chunks;
 use crate::disk::inode::{Damage, Redo, RedoChange};
 use crate::{PathKey, Purpose, Seed, fate};
 
-/// Bytes of garbage that one draw gives.
+/// The number of garbage bytes produced by one random sample.
 const GARBAGE_BLOCK_BYTES: u64 = 32;
 
-/// Makes on `content`, which is durable, what survives of the changes after it.
+/// Applies the surviving parts of the later changes to the durable `content`.
 pub(super) fn file(content: &mut Chunks, redos: &[Redo], state: &FileState) {
     let mut states = state.changes.iter();
     for redo in redos {
@@ -65,15 +65,15 @@ fn change(content: &mut Chunks, change: &RedoChange, kept: &ChangeState, fill: F
     }
 }
 
-/// Puts bytes at an offset up to which the file goes.
+/// Writes bytes at `offset`, which must not be past the end of the file.
 fn put(content: &mut Chunks, offset: u64, bytes: &[u8]) {
     let over = bytes.len().min((content.len() - offset) as usize);
     content.overwrite(offset, &bytes[..over]);
     content.append(&bytes[over..]);
 }
 
-/// Makes the file at least `len` bytes long. What the program meant to be a hole is zeros; what it meant to hold
-/// something, and does not, is `fill`.
+/// Extends the file to at least `len` bytes. An intended hole is filled with zeros, and any range
+/// whose data was lost is filled with `fill`.
 fn extend(content: &mut Chunks, len: u64, (hole_from, hole_to): (u64, u64), fill: Fill) {
     extend_with(content, len.min(hole_from), fill);
     extend_with(content, len.min(hole_to), Fill::Zeros);
@@ -98,7 +98,7 @@ fn extend_with(content: &mut Chunks, len: u64, fill: Fill) {
     }
 }
 
-/// The garbage of one block, whatever stands before it.
+/// Returns the garbage for one block, independently of the preceding blocks.
 fn garbage(key: u64, block: u64) -> [u8; GARBAGE_BLOCK_BYTES as usize] {
     let drawn = fate(Seed(key), PathKey(block), 0, 0, Purpose::Disk);
     let mut bytes = [0; GARBAGE_BLOCK_BYTES as usize];

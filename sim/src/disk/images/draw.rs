@@ -1,4 +1,4 @@
-//! Drawing one state, as a policy says.
+//! Samples one crash state according to a policy.
 
 use std::collections::BTreeMap;
 
@@ -9,10 +9,11 @@ use crate::disk::inode::RedoChange;
 
 const HALF: u32 = 500_000;
 
-/// The longest run of bytes that survives, or does not, where bytes tear.
+/// The maximum length of a run of surviving or lost bytes, when writes are torn at byte
+/// granularity.
 const TORN_RUN_BYTES_MAX: u64 = 64;
 
-/// What `Drawn` picks from for contents.
+/// The policies that `Drawn` chooses from for file contents.
 const OF_CONTENTS: [CrashPolicy; 7] = [
     CrashPolicy::Drop,
     CrashPolicy::Keep,
@@ -23,14 +24,14 @@ const OF_CONTENTS: [CrashPolicy; 7] = [
     CrashPolicy::TornBytes,
 ];
 
-/// What `Drawn` picks from for names.
+/// The policies that `Drawn` chooses from for file names.
 const OF_NAMES: [CrashPolicy; 3] = [
     CrashPolicy::NamesOnly,
     CrashPolicy::ContentsOnly,
     CrashPolicy::Reorder,
 ];
 
-/// What survives in a file.
+/// Samples which of a file's changes survive.
 pub(super) fn file(file: &OpenFile, policy: CrashPolicy, random: &mut Stream) -> FileState {
     let policy = match policy {
         CrashPolicy::Drawn => *random.pick(&OF_CONTENTS).expect("there are some"),
@@ -58,7 +59,7 @@ pub(super) fn file(file: &OpenFile, policy: CrashPolicy, random: &mut Stream) ->
     FileState { changes, fill }
 }
 
-/// Which changes of names survive.
+/// Samples which name changes survive.
 pub(super) fn names(count: usize, policy: CrashPolicy, random: &mut Stream) -> Vec<bool> {
     let policy = match policy {
         CrashPolicy::Drawn => *random.pick(&OF_NAMES).expect("there are some"),
@@ -77,7 +78,7 @@ fn all(file: &OpenFile, state: impl FnMut(&RedoChange) -> ChangeState) -> Vec<Ch
     file.choices().map(state).collect()
 }
 
-/// All of a change.
+/// Returns the state in which all of a change survives.
 pub(super) fn whole(change: &RedoChange) -> ChangeState {
     ChangeState::whole(byte_count(change))
 }
@@ -89,9 +90,9 @@ fn byte_count(change: &RedoChange) -> usize {
     }
 }
 
-/// The changes in their order up to some byte.
+/// Keeps the changes in order up to a randomly chosen byte, and drops the rest.
 fn prefix(file: &OpenFile, random: &mut Stream) -> Vec<ChangeState> {
-    // A change without bytes counts as one, so that it can be the first that is lost.
+    // A change without data counts as one byte, so that it can be the first change to be lost.
     let size = |change: &RedoChange| byte_count(change).max(1) as u64;
     let total: u64 = file.choices().map(size).sum();
     let mut left = random.below(total + 1);
@@ -108,7 +109,8 @@ fn prefix(file: &OpenFile, random: &mut Stream) -> Vec<ChangeState> {
     })
 }
 
-/// Of each sector some version: what the first so-and-so many writes to it made of it. Lengths survive by themselves.
+/// Keeps a random version of each sector, which is the result of some prefix of the writes to that
+/// sector. Lengths survive independently.
 fn torn_sectors(file: &OpenFile, random: &mut Stream) -> Vec<ChangeState> {
     let writes = writes_by_sector(file);
     let versions: BTreeMap<u64, u64> = writes
@@ -118,7 +120,7 @@ fn torn_sectors(file: &OpenFile, random: &mut Stream) -> Vec<ChangeState> {
     at_versions(file, &versions, |_| random.chance_per_million(HALF))
 }
 
-/// How many of the file's open writes touch each sector.
+/// Returns the number of the file's non-durable writes that touch each sector.
 pub(super) fn writes_by_sector(file: &OpenFile) -> BTreeMap<u64, u64> {
     let mut counts = BTreeMap::new();
     for change in file.choices() {
@@ -131,7 +133,8 @@ pub(super) fn writes_by_sector(file: &OpenFile) -> BTreeMap<u64, u64> {
     counts
 }
 
-/// The state in which each sector has the version that is given, and `keeps_length` decides about lengths.
+/// Returns the state in which each sector has the given version, and `keeps_length` decides which
+/// lengths survive.
 pub(super) fn at_versions(
     file: &OpenFile,
     versions: &BTreeMap<u64, u64>,
@@ -156,7 +159,7 @@ pub(super) fn at_versions(
     })
 }
 
-/// The sectors that so many bytes from `offset` on touch.
+/// Returns the range of sectors touched by `byte_count` bytes starting at `offset`.
 fn sectors(offset: u64, byte_count: usize) -> std::ops::Range<u64> {
     if byte_count == 0 {
         return 0..0;
@@ -164,7 +167,7 @@ fn sectors(offset: u64, byte_count: usize) -> std::ops::Range<u64> {
     offset / SECTOR_BYTES..(offset + byte_count as u64).div_ceil(SECTOR_BYTES)
 }
 
-/// Runs of bytes that survive and do not, in turn.
+/// Splits a change into alternating runs of surviving and lost bytes.
 fn torn_bytes(change: &RedoChange, random: &mut Stream) -> ChangeState {
     let mut state = ChangeState::lost();
     let mut survives = random.chance_per_million(HALF);

@@ -1,4 +1,4 @@
-//! Going through the states: all of them where they are few, a sample where they are many.
+//! Enumerates crash states exhaustively if there are few, and samples them if there are many.
 
 use std::collections::BTreeMap;
 
@@ -8,34 +8,39 @@ use super::{CrashImages, CrashPolicy, OpenFile};
 use crate::Stream;
 use crate::disk::inode::RedoChange;
 
-/// The garbage of enumerated states; which bytes it is does not matter, as long as they are not what was written.
+/// The garbage used in enumerated states. The exact bytes do not matter, as long as they differ
+/// from the data that was written.
 const GARBAGE: Fill = Fill::Garbage(0x5EED);
 
-/// How a file's content is taken apart.
+/// The granularity at which a file's changes survive.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Grain {
-    /// Each change is lost or whole; of one that made the file longer, the length may survive alone.
+    /// Each change either survives whole or is lost. If a change extended the file, the new length
+    /// may also survive without the data.
     Changes,
-    /// Each sector has any of its versions, and each length survives by itself.
+    /// Each sector may hold any of its versions, and each length change survives independently.
     Sectors,
 }
 
-/// How many ways there are to decide each thing that is to be decided, one after the other.
+/// The number of options for each successive choice that defines a state.
 struct Radixes(Vec<u64>);
 
-/// What was decided, in the same order.
+/// The option selected for each choice, in the same order as the radixes.
 struct Digits<'a>(std::slice::Iter<'a, u64>);
 
 impl CrashImages {
-    /// How many states there are, by whole changes and by sectors; `None`: more than 2⁶⁴.
+    /// Returns the total number of states at change and sector granularity, or `None` if it exceeds
+    /// 2⁶⁴.
     pub fn state_count(&self) -> Option<u64> {
         let changes = self.radixes(Grain::Changes).product()?;
         changes.checked_add(self.radixes(Grain::Sectors).product()?)
     }
 
-    /// The states that the crash may leave: all of them, once by whole changes and once by sectors, if they are at most
-    /// `limit`. Otherwise `limit` drawn ones: first what is simplest to tell, nothing and everything, then all the
-    /// policies in turn. With garbage as well as zeros wherever a file may have become longer.
+    /// Iterates over the states that the crash may leave. If there are at most `limit` states,
+    /// yields all of them, first at the granularity of whole changes and then at that of sectors.
+    /// Otherwise, samples `limit` states by cycling through the policies, starting with the
+    /// simplest ones, in which nothing or everything survives. Both garbage and zeros are used
+    /// wherever a file may have been extended.
     pub fn states<'a>(
         &'a self,
         limit: u64,
@@ -127,7 +132,7 @@ impl OpenFile {
     }
 }
 
-/// Whether it is a write that made the file longer.
+/// Returns whether a change is a write that extended the file.
 fn extends(change: &RedoChange) -> bool {
     match change {
         RedoChange::Write {
@@ -139,7 +144,7 @@ fn extends(change: &RedoChange) -> bool {
     }
 }
 
-/// Whether it changed the length of the file.
+/// Returns whether a change altered the length of the file.
 fn has_length(change: &RedoChange) -> bool {
     extends(change) || matches!(change, RedoChange::SetLen { .. })
 }
@@ -150,7 +155,7 @@ impl Radixes {
         radixes.try_fold(1, |product: u64, radix| product.checked_mul(*radix))
     }
 
-    /// The digits after these; `None` after the last.
+    /// Returns the next combination of digits, or `None` after the last.
     fn after(&self, mut digits: Vec<u64>) -> Option<Vec<u64>> {
         for (digit, radix) in digits.iter_mut().zip(&self.0) {
             *digit += 1;

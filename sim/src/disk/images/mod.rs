@@ -1,31 +1,37 @@
-//! Crash images: every state that a crash may leave on a disk.
+//! Crash images, which are the states that a crash may leave on a disk.
 //!
-//! What is not durable when the power goes may be there afterwards or not, each part of it by itself. A program that
-//! recovers from one such state may fail on another, so that a test which knows one kind of crash proves little:
-//! Pillai et al. (*All File Systems Are Not Created Equal*, OSDI 2014, section 3) found 60 vulnerabilities in eleven
-//! well-kept applications by building such states from a record of their operations. This module does what their tool
-//! ALICE does, on a [`SimDisk`], whose undo log is that record.
+//! After a power loss, each piece of data that was not durable may independently survive or be
+//! lost. A program that recovers from one such state may fail on another, so testing a single kind
+//! of crash proves little. Pillai et al. (*All File Systems Are Not Created Equal*, OSDI 2014,
+//! section 3) found 60 vulnerabilities in eleven mature applications by constructing such states
+//! from a trace of their operations. This module does the same as their tool ALICE, using the undo
+//! log of a [`SimDisk`] as the trace.
 //!
 //! ```text
-//!   durable contents   +  what is not durable, change by change     ─►  a state for each choice
+//!   durable contents   +  changes that are not durable              ─►  a state for each choice
 //!   and names             write 1   write 2   cut   rename a→b  …
 //!                         ├──┼──┤   ├──┼──┤
-//!                         sectors of 512 bytes, and the length by itself
+//!                         sectors of 512 bytes, with the length chosen separately
 //! ```
 //!
-//! The *abstract persistence model* (their word) here:
+//! In the paper's terms, this module has the following *abstract persistence model*:
 //!
-//! - **Writes** survive sector by sector (512 bytes), in any order: a later one may be there while an earlier one is
-//!   not. Named policies go further than disks with atomic sectors can: [`CrashPolicy::TornBytes`] tears anywhere.
-//! - **The length** that a write gave to its file survives by itself. What lies below the length and was never
-//!   written to the device holds zeros or garbage. A hole that a program left on purpose reads as zeros.
-//! - **Changes of length** (cutting, extending) survive whole or not at all.
-//! - **Names**: each creation, rename and removal survives by itself, whole or not at all, in any order, and whatever
-//!   becomes of the file's content. A rename replaces its target in one step. A file has one name.
-//! - What a completed sync covers survives. What a *failed* sync covered does not, whatever is synced later.
+//! - **Writes** survive sector by sector (512 bytes), in any order, so a later write may survive
+//!   while an earlier one is lost. Some policies are harsher than a disk with atomic sectors.
+//!   [`CrashPolicy::TornBytes`] can tear a write at any byte.
+//! - **The file length** set by a write survives independently of the data. Any part of the file
+//!   that never reached the device holds zeros or garbage. A hole that a program left deliberately
+//!   reads as zeros.
+//! - **Length changes** (truncation and extension) are atomic.
+//! - **Name changes** (creation, rename and removal) are atomic. Each survives independently, in
+//!   any order, and regardless of the file's contents. A rename replaces its target atomically. A
+//!   file has only one name.
+//! - Data covered by a completed sync survives. Data covered by a *failed* sync does not, even if a
+//!   later sync succeeds.
 //!
-//! What real disks do besides and this does not: bring back the old content of blocks that were freed and are used
-//! again; keep both names of a rename that was cut short, on file systems without a journal.
+//! Two behaviours of real disks are not modelled. Blocks that were freed and reused can reappear
+//! with their old contents, and a file system without a journal can keep both names of an
+//! interrupted rename.
 
 mod apply;
 mod draw;
@@ -45,21 +51,23 @@ use super::directory::{Ino, NameRedo, NameRedoChange};
 use super::inode::{Redo, RedoChange, Standing};
 use crate::{Instant, Stream};
 
-/// The grain in which disks write: a sector is there whole or not at all.
+/// The size of a sector, which is the unit that a disk writes atomically.
 pub const SECTOR_BYTES: u64 = 512;
 
-/// Every state that one crash of one disk may leave; see the [module](self).
+/// All the states that one crash of one disk may leave. See the [module](self).
 ///
-/// An image is a [`SimDisk`] on which nothing is open and everything is durable. Images share what they have in common.
+/// An image is a [`SimDisk`] with no open files, on which everything is durable. Images share their
+/// common data.
 #[derive(Clone, Debug)]
 pub struct CrashImages {
-    /// What is durable for sure, every file that may come back included.
+    /// The state that is guaranteed to be durable, including every file whose name the crash may
+    /// restore.
     base: SimDisk,
     files: Vec<OpenFile>,
     names: Vec<NameRedo>,
 }
 
-/// A file of which something is not durable.
+/// A file that has changes that are not durable.
 #[derive(Clone, Debug)]
 struct OpenFile {
     ino: Ino,
@@ -68,24 +76,26 @@ struct OpenFile {
 }
 
 impl CrashImages {
-    /// The states that a crash of `disk` at `at` may leave, which may be within the last handler's time.
+    /// Returns the states that a crash of `disk` at `at` may leave. `at` may fall within the last
+    /// handler.
     ///
     /// # Panics
-    /// When `at` is before an instant up to which syncs are [settled](SimDisk::settle).
+    /// Panics if `at` is before the instant up to which syncs have been [settled](SimDisk::settle).
     pub fn of(disk: &SimDisk, at: Instant) -> Self {
         let mut crashed = disk.clone();
         crashed.crash(at);
         Self::of_crashed(crashed)
     }
 
-    /// As [`of`](Self::of), of a disk that has crashed already and was not used since.
+    /// Like [`of`](Self::of), but for a disk that has already crashed and has not been used since.
     pub(super) fn of_crashed(mut base: SimDisk) -> Self {
         let at = base.settle_crash();
         let mut files = Vec::new();
         for (index, place) in (0..).zip(&mut base.inodes) {
             let Some(inode) = place else { continue };
             let mut redos = inode.unwind();
-            // What the handler would have done after the crash never happened; damage is nobody's doing.
+            // Drop the changes that the handler would have made after the crash. Damage from disk
+            // faults is kept, because the handler did not cause it.
             redos.retain(|redo| redo.at <= at || matches!(redo.change, RedoChange::Damage(_)));
             redos.retain(|redo| redo.standing != Standing::Lost || redo.is_damage());
             if !redos.is_empty() {
@@ -101,13 +111,13 @@ impl CrashImages {
         Self { base, files, names }
     }
 
-    /// How many changes are not durable, of contents and of names.
+    /// Returns the number of changes to contents and names that are not durable.
     pub fn change_count(&self) -> usize {
         let changes = self.files.iter().map(|file| file.choices().count());
         changes.sum::<usize>() + self.names.len()
     }
 
-    /// A state as `policy` leaves it, by draws from `random`.
+    /// Samples a state according to `policy`, using `random`.
     pub fn draw(&self, policy: CrashPolicy, random: &mut Stream) -> CrashState {
         let files = self.files.iter();
         CrashState {
@@ -116,8 +126,8 @@ impl CrashImages {
         }
     }
 
-    /// As [`draw`](Self::draw), with a stream for each file and one for the names, so that one more change of a file
-    /// shifts no draw of another.
+    /// Like [`draw`](Self::draw), but with a separate stream for each file and one for the names,
+    /// so that an extra change to one file does not affect the others.
     pub(super) fn draw_apart(
         &self,
         policy: CrashPolicy,
@@ -132,10 +142,10 @@ impl CrashImages {
         }
     }
 
-    /// The disk as the crash leaves it in this state.
+    /// Returns the disk image that corresponds to the given crash state.
     ///
     /// # Panics
-    /// When the state is one of other images.
+    /// Panics if the state belongs to a different crash.
     pub fn image(&self, state: &CrashState) -> SimDisk {
         assert_eq!(state.files.len(), self.files.len(), "a state of this crash");
         assert_eq!(state.names.len(), self.names.len(), "a state of this crash");
@@ -152,14 +162,15 @@ impl CrashImages {
         disk
     }
 
-    /// What a state keeps, in words: which parts of which changes, file by file, and which names.
+    /// Describes what survives in a crash state, covering both the changes to each file and the
+    /// name changes.
     pub fn describe(&self, state: &CrashState) -> String {
         state::describe(&self.files, &self.names, state)
     }
 }
 
 impl OpenFile {
-    /// The changes that a crash has a choice about.
+    /// Iterates over the changes that may or may not survive the crash.
     fn choices(&self) -> impl Iterator<Item = &RedoChange> {
         let open = self.redos.iter().filter(|redo| redo.is_choice());
         open.map(|redo| &redo.change)
@@ -171,7 +182,8 @@ impl Redo {
         matches!(self.change, RedoChange::Damage(_))
     }
 
-    /// Whether it may survive or not; all else that is here does.
+    /// Returns whether the change's survival is uncertain. All other retained changes always
+    /// survive.
     fn is_choice(&self) -> bool {
         self.standing == Standing::Open && !self.is_damage()
     }

@@ -1,36 +1,42 @@
-//! Which of the states that it may leave a crash does leave.
+//! Crash policies, which choose among the states that a crash may leave.
 
-/// What a crash leaves of what is not durable.
+/// The policy that determines which non-durable changes survive a crash.
 ///
-/// Each is legal on some disk and file system; a program may lean on none of them.
+/// Each policy describes behaviour that some disk and file system may legally exhibit, so a program
+/// must not rely on any particular policy.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum CrashPolicy {
-    /// Nothing.
+    /// Nothing survives.
     #[default]
     Drop,
-    /// Everything: the kind disk that hides missing syncs.
+    /// Everything survives. This forgiving behaviour hides missing syncs.
     Keep,
-    /// What was written first, up to some byte of some write. The names survive by themselves.
+    /// The writes survive in order, up to a cut-off point that may fall in the middle of a write.
+    /// Name changes survive independently.
     Prefix,
-    /// Each change survives whole or not at all, so that a later one may be there without an earlier one.
+    /// Each change survives whole or not at all, so a later change may survive without an earlier
+    /// one.
     Reorder,
-    /// Of each sector some version since the last sync. Zeros where a file became longer and its sector was not written.
+    /// Each sector keeps one of its versions since the last sync. Unwritten sectors in an extended
+    /// file hold zeros.
     TornSectors,
-    /// Of each sector some version since the last sync. Garbage where a file became longer and its sector was not
-    /// written.
+    /// Each sector keeps one of its versions since the last sync. Unwritten sectors in an extended
+    /// file hold garbage.
     TornGarbage,
-    /// Any of the bytes, and garbage where a file became longer: harsher than any disk with sectors.
+    /// Any subset of the bytes survives, and unwritten parts of an extended file hold garbage. This
+    /// is harsher than any disk with sectors.
     TornBytes,
-    /// All names, and none of the contents: files are there, and hold what they held at their last sync.
+    /// All name changes survive, but no content changes. Files exist, and hold their contents as of
+    /// their last sync.
     NamesOnly,
-    /// All contents, and none of the names.
+    /// All content changes survive, but no name changes.
     ContentsOnly,
-    /// Any of the above, drawn for each file and for the names.
+    /// One of the other policies is chosen at random for each file, and for the names.
     Drawn,
 }
 
 impl CrashPolicy {
-    /// All policies with their names in files, in the order of this page.
+    /// All policies in declaration order, with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("drop", Self::Drop),
         ("keep", Self::Keep),
@@ -44,7 +50,7 @@ impl CrashPolicy {
         ("drawn", Self::Drawn),
     ];
 
-    /// The policy's name in files.
+    /// Returns the policy's name in scenario files.
     pub fn name(self) -> &'static str {
         let entry = Self::CATALOG.iter().find(|(_, policy)| *policy == self);
         entry.expect("every policy is in the catalog").0

@@ -1,21 +1,22 @@
-//! A disk that remembers how it was before each operation that could matter to a crash.
+//! A disk that records its state before each operation that could affect the outcome of a crash.
 
 use crate::disk::{Disk, DiskCounters, DiskError, OpenMode, SimDisk, Spent};
 use crate::{FileHandle, SyncTicket};
 
-/// A [`SimDisk`] that keeps itself as it was before each operation that changes something: every place where a crash
-/// could make a difference, for tests that crash a program at all of them.
+/// A [`SimDisk`] that saves a copy of itself before each operation that changes its state. These
+/// points are called boundaries. They cover every point at which a crash could have a different
+/// outcome, so tests can crash a program at each of them.
 ///
-/// Reading leaves no boundary, nor does what is refused. The copies share what they have in common.
+/// Reads and rejected operations do not create boundaries. The copies share their common data.
 #[derive(Clone, Debug)]
 pub struct RecordingDisk {
     disk: SimDisk,
-    /// `None` while nothing is recorded.
+    /// The recorded states, or `None` if recording is off.
     boundaries: Option<Vec<SimDisk>>,
 }
 
 impl RecordingDisk {
-    /// Records from now on.
+    /// Wraps a disk and starts recording.
     pub fn new(disk: SimDisk) -> Self {
         Self {
             disk,
@@ -23,7 +24,7 @@ impl RecordingDisk {
         }
     }
 
-    /// Records no more, until it is made anew.
+    /// Wraps a disk without recording. To record again, create a new wrapper.
     pub fn silent(disk: SimDisk) -> Self {
         Self {
             disk,
@@ -31,17 +32,19 @@ impl RecordingDisk {
         }
     }
 
-    /// The disk as it is now.
+    /// Returns the disk in its current state.
     pub fn disk(&self) -> &SimDisk {
         &self.disk
     }
 
-    /// The disk as it is now, for what hosts do with it. What is done here leaves no boundary.
+    /// Returns the disk for host operations. Changes made through this reference do not create
+    /// boundaries.
     pub fn disk_mut(&mut self) -> &mut SimDisk {
         &mut self.disk
     }
 
-    /// The disk as it was before each operation since the last call, oldest first.
+    /// Returns the disk states recorded since the last call, oldest first. Each is the state just
+    /// before an operation.
     pub fn take_boundaries(&mut self) -> Vec<SimDisk> {
         let boundaries = self.boundaries.as_mut();
         boundaries.map(std::mem::take).unwrap_or_default()

@@ -1,4 +1,4 @@
-//! One state that a crash may leave, as data.
+//! A data representation of one state that a crash may leave.
 
 use std::ops::Range;
 
@@ -6,49 +6,51 @@ use super::OpenFile;
 use crate::disk::directory::NameRedo;
 use crate::disk::inode::RedoChange;
 
-/// One state that a crash may leave: what survives of each change that was not durable.
+/// One state that a crash may leave, described by the surviving part of each change that was not
+/// durable.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CrashState {
-    /// For each file with such changes, in the order in which the files were made.
+    /// The state of each file that had non-durable changes, in order of file creation.
     pub files: Vec<FileState>,
-    /// For each change of a name, in their order: whether it survives.
+    /// Whether each name change survives, in order.
     pub names: Vec<bool>,
 }
 
-/// What survives in one file.
+/// The surviving changes of one file.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct FileState {
-    /// For each of its changes that was not durable, in their order.
+    /// The state of each change that was not durable, in order.
     pub changes: Vec<ChangeState>,
-    /// What stands where the file became longer and nothing was written.
+    /// The contents of any part of an extended file whose data was never written.
     pub fill: Fill,
 }
 
-/// What survives of one change.
+/// The surviving part of one change.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct ChangeState {
-    /// The bytes of a write that survive, counted from its first, in ascending order. Empty for other changes.
+    /// The surviving byte ranges of a write, relative to its start and in ascending order. This is
+    /// empty for other changes.
     pub kept: Vec<Range<usize>>,
-    /// Whether the length that it gave to the file survives.
+    /// Whether the file length set by the change survives.
     pub length: bool,
 }
 
-/// What stands where a file became longer and nothing was written.
+/// The contents of the part of an extended file whose data was never written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Fill {
-    /// Zeros.
+    /// Zero bytes.
     Zeros,
-    /// Random bytes, drawn by this number.
+    /// Random bytes, generated from this seed.
     Garbage(u64),
 }
 
 impl ChangeState {
-    /// Nothing survives.
+    /// Returns the state in which nothing survives.
     pub fn lost() -> Self {
         Self::default()
     }
 
-    /// All of a change of so many bytes survives.
+    /// Returns the state in which all of a change of `byte_count` bytes survives.
     pub fn whole(byte_count: usize) -> Self {
         Self {
             kept: std::iter::once(0..byte_count)
@@ -58,7 +60,7 @@ impl ChangeState {
         }
     }
 
-    /// Only the length survives.
+    /// Returns the state in which only the length survives.
     pub fn length_only() -> Self {
         Self {
             kept: Vec::new(),
@@ -66,7 +68,7 @@ impl ChangeState {
         }
     }
 
-    /// Adds bytes behind those that are there.
+    /// Adds a surviving range after the existing ones.
     pub(super) fn keep(&mut self, range: Range<usize>) {
         match self.kept.last_mut() {
             Some(last) if last.end == range.start => last.end = range.end,

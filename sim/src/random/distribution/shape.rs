@@ -6,8 +6,8 @@ use crate::random::normal;
 use std::fmt;
 use std::hash::{Hash, Hasher};
 
-/// A kind of distribution with parameters that were checked. What they mean is said by the function of
-/// [`Distribution`] that makes one: [`Distribution::fixed`] and so on.
+/// A kind of distribution with validated parameters. The parameters are documented on the
+/// constructors of [`Distribution`], such as [`Distribution::fixed`].
 #[derive(Clone, Debug, PartialEq)]
 #[allow(missing_docs)]
 pub enum Shape {
@@ -37,7 +37,8 @@ impl Shape {
     }
 
     pub(super) fn quantile(&self, p: f64) -> Span {
-        // The ends of a continuous distribution may be infinite; this is as near to them as a draw gets.
+        // A continuous distribution's ends may be infinite, so stay within the range that a draw
+        // can reach.
         let inner = p.clamp(unit(0), unit(u64::MAX));
         match self {
             Self::Fixed(span) => *span,
@@ -51,7 +52,7 @@ impl Shape {
         }
     }
 
-    /// The inverse of the cumulative probability of the continuous kinds, in nanoseconds, uncut.
+    /// Returns the uncapped quantile of a continuous distribution, in nanoseconds.
     #[inline]
     fn quantile_nanos(&self, p: f64) -> f64 {
         match self {
@@ -71,9 +72,9 @@ impl Shape {
         }
     }
 
-    /// The chance that a sample is at most `span`, but for the cut at the longest.
+    /// Returns the probability that a sample is at most `span`, ignoring the cap.
     pub(super) fn cumulative(&self, span: Span) -> f64 {
-        // Samples are rounded, so those up to half a nanosecond above count.
+        // Samples are rounded, so values up to half a nanosecond above `span` also count.
         let x = nanos(span) + 0.5;
         match self {
             Self::Fixed(at) => f64::from(u8::from(span >= *at)),
@@ -97,14 +98,14 @@ impl Shape {
         }
     }
 
-    /// The mean of what is sampled, in nanoseconds, where `most` is the cut.
+    /// Returns the mean of the samples in nanoseconds, with samples capped at `most`.
     pub(super) fn mean_nanos(&self, most: Span) -> f64 {
         let cut = nanos(most);
         match self {
             Self::Fixed(span) => nanos((*span).min(most)),
             Self::Uniform { low, high } => (nanos(*low) + nanos(*high)) / 2.0,
             Self::Normal { mean, deviation } => {
-                // The mean of what exceeds a bound, for the bounds at both ends.
+                // Compute the mean excess over a bound, for both the lower and the upper bound.
                 let excess = |bound: f64| {
                     let distance = (nanos(*mean) - bound) / nanos(*deviation);
                     (nanos(*mean) - bound) * normal::cumulative(distance)
@@ -121,7 +122,7 @@ impl Shape {
             }
             Self::Exponential { mean } => -libm::expm1(-cut / nanos(*mean)) * nanos(*mean),
             Self::Pareto { minimum, shape } => {
-                // The integral of the chance to be longer, from nothing to the cut.
+                // The mean is the integral of the survival function from zero to the cap.
                 let log = libm::log(cut / nanos(*minimum));
                 let excess = 1.0 - shape;
                 let beyond = if excess == 0.0 {
@@ -137,8 +138,8 @@ impl Shape {
     }
 }
 
-/// The middle of one of the 2⁵² equal pieces between 0 and 1, by the draw's high bits: never 0, never 1, as far from
-/// one as from the other, and without rounding.
+/// Maps a draw's high bits to the midpoint of one of 2⁵² equal intervals between 0 and 1. The
+/// result is exact, is never 0 or 1, and has a range that is symmetric about one half.
 #[inline]
 fn unit(draw: u64) -> f64 {
     ((draw >> 12) as f64 + 0.5) * (1.0 / (1_u64 << 52) as f64)
@@ -149,11 +150,11 @@ fn nanos(span: Span) -> f64 {
     span.as_nanos() as f64
 }
 
-/// The nearest whole count of nanoseconds between 0 and the longest sample.
+/// Rounds to the nearest whole nanosecond between 0 and the maximum sample.
 #[inline]
 fn whole_nanos(nanos: f64) -> Span {
     let most = Distribution::MAX.as_nanos() as f64;
-    // The cast saturates, so what is below zero becomes zero.
+    // The cast saturates, so negative values become zero.
     Span::from_nanos((nanos.min(most) + 0.5) as u64)
 }
 
@@ -180,7 +181,8 @@ fn weighted(parts: &[(u32, Distribution)], of: impl Fn(&Distribution) -> f64) ->
     sum / total
 }
 
-/// The shortest span that a share of `p` of a mixture's samples does not exceed, by bisection.
+/// Uses bisection to find the `p`-quantile of a mixture, which is the shortest span whose
+/// cumulative probability reaches `p`.
 fn least_reaching(parts: &[(u32, Distribution)], p: f64) -> Span {
     let (mut low, mut high) = (0, Distribution::MAX.as_nanos());
     while low < high {
@@ -214,7 +216,7 @@ impl fmt::Display for Shape {
                 for (index, (weight, part)) in parts.iter().enumerate() {
                     let percent = 100.0 * f64::from(*weight) / total;
                     let comma = if index == 0 { "" } else { " + " };
-                    // Two decimals, and none where they are zero.
+                    // Print two decimals, omitting trailing zeros.
                     let percent = format!("{percent:.2}");
                     let percent = percent.trim_end_matches('0').trim_end_matches('.');
                     write!(f, "{comma}{percent} % ({part})")?;
@@ -226,7 +228,8 @@ impl fmt::Display for Shape {
     }
 }
 
-/// Parameters are checked to be finite numbers above zero, so that equality is one.
+/// Equality is a true equivalence relation, because the parameters are validated as finite positive
+/// numbers.
 impl Eq for Shape {}
 
 impl Hash for Shape {

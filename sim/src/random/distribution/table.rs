@@ -1,14 +1,16 @@
-//! A distribution as it was measured: a table of quantiles, with straight lines between them.
+//! Measured distributions, given as a table of quantiles with linear interpolation between them.
 //!
-//! Whoever has measured a link has percentiles, not a formula: half of the messages took 2 ms, 99 % at most 40 ms. netem
-//! takes such tables too (`tc qdisc … distribution FILE`). Sampling is integer arithmetic throughout.
+//! Measuring a link yields percentiles rather than a formula. For example, half of the messages
+//! took at most 2 ms, and 99% took at most 40 ms. netem accepts such tables too
+//! (`tc qdisc … distribution FILE`). Sampling uses only integer arithmetic.
 
 use super::{Distribution, DistributionError};
 use crate::Span;
 
 const WHOLE: u32 = 1_000_000;
 
-/// Quantiles in rising order: the share of all samples, per million, and what that share does not exceed.
+/// A table of quantiles in ascending order. Each entry pairs a cumulative probability, in parts per
+/// million, with the corresponding span.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Table(Vec<(u32, Span)>);
 
@@ -28,7 +30,8 @@ impl Table {
         Ok(Self(points))
     }
 
-    /// The points: a share of all samples, per million, and the span that this share does not exceed.
+    /// Returns the table's points. Each point pairs a cumulative probability, in parts per million,
+    /// with the corresponding span.
     pub fn points(&self) -> &[(u32, Span)] {
         &self.0
     }
@@ -38,7 +41,8 @@ impl Table {
     }
 
     pub(super) fn sample(&self, draw: u64) -> Span {
-        // The share in millionths, with 64 binary places.
+        // This is the fraction in parts per million, as a fixed-point number with 64 fractional
+        // bits.
         let share = u128::from(draw) * u128::from(WHOLE);
         let after = self
             .0
@@ -46,7 +50,8 @@ impl Table {
         let (low_share, low) = self.0[after - 1];
         let (high_share, high) = self.0[after];
         let passed = share - (u128::from(low_share) << 64);
-        // At most 2^84 times an hour in nanoseconds, which is less than 2^42.
+        // The product cannot overflow, because `passed` is at most 2^84 and an hour is less than
+        // 2^42 nanoseconds.
         let rise = u128::from(high.saturating_sub(low).as_nanos());
         let gained = passed * rise / (u128::from(high_share - low_share) << 64);
         low + Span::from_nanos(gained as u64)
@@ -68,7 +73,7 @@ impl Table {
         reached / f64::from(WHOLE)
     }
 
-    /// The mean, where what is longer than `cut` counts as that.
+    /// Returns the mean in nanoseconds, with samples capped at `cut`.
     pub(super) fn mean_nanos(&self, cut: f64) -> f64 {
         let mut sum = 0.0;
         for [(low_share, low), (high_share, high)] in self.segments() {
@@ -99,8 +104,9 @@ impl std::fmt::Display for Table {
 }
 
 impl Distribution {
-    /// As measured: each point is a share of all samples, per million, and the span that this share does not exceed.
-    /// The first share is 0, the last 1,000,000; between two points every span is as likely.
+    /// Creates a distribution from measured points. Each point pairs a cumulative probability, in
+    /// parts per million, with the corresponding span. The first probability must be 0 and the last
+    /// 1,000,000. Spans are uniformly distributed between adjacent points.
     pub fn table(points: Vec<(u32, Span)>) -> Result<Self, DistributionError> {
         Ok(super::Shape::Table(Table::new(points)?).into())
     }

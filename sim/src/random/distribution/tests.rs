@@ -9,16 +9,17 @@ fn millis(millis: u64) -> Span {
     Span::from_millis(millis)
 }
 
-/// LNKD-SSD, the fit of Bailis et al. (*Probabilistically Bounded Staleness*, VLDB 2012, table 3) to LinkedIn's
-/// Voldemort on solid-state disks.
+/// Returns LNKD-SSD, the distribution that Bailis et al. fitted to LinkedIn's Voldemort on
+/// solid-state disks (*Probabilistically Bounded Staleness*, VLDB 2012, table 3).
 fn lnkd_ssd() -> Distribution {
     let pareto = Distribution::pareto(micros(235), 10.0).unwrap();
-    // The paper gives the exponential part by its rate, 1.66 a millisecond.
+    // The paper specifies the exponential part by its rate of 1.66 per millisecond.
     let exponential = Distribution::exponential(Span::from_nanos(602_410)).unwrap();
     Distribution::mixture(vec![(9_122, pareto), (878, exponential)]).unwrap()
 }
 
-/// LNKD-DISK of the same table: the writes of the same store on spinning disks.
+/// Returns LNKD-DISK, the distribution that Bailis et al. fitted to Voldemort's writes on spinning
+/// disks (table 3).
 fn lnkd_disk() -> Distribution {
     let pareto = Distribution::pareto(micros(1_050), 1.51).unwrap();
     let exponential = Distribution::exponential(Span::from_nanos(5_464_481)).unwrap();
@@ -30,7 +31,7 @@ fn one_of_each() -> Vec<Distribution> {
         Distribution::fixed(millis(5)).unwrap(),
         Distribution::uniform(millis(1), millis(10)).unwrap(),
         Distribution::normal(millis(5), millis(1)).unwrap(),
-        // A third of it would be below zero.
+        // A third of this distribution's samples would be negative without clamping.
         Distribution::normal(millis(1), millis(2)).unwrap(),
         Distribution::log_normal(millis(5), 0.5).unwrap(),
         Distribution::exponential(millis(5))
@@ -43,7 +44,7 @@ fn one_of_each() -> Vec<Distribution> {
     ]
 }
 
-/// Sorted samples of `distribution`, by draws as the network makes them.
+/// Returns sorted samples of `distribution`, drawn in the same way as the network draws them.
 fn samples(distribution: &Distribution, count: u64) -> Vec<Span> {
     let mut samples: Vec<Span> = (0..count)
         .map(|n| {
@@ -55,8 +56,9 @@ fn samples(distribution: &Distribution, count: u64) -> Vec<Span> {
     samples
 }
 
-/// The Dvoretzky–Kiefer–Wolfowitz inequality bounds how far the empirical distribution of n samples is from the true
-/// one: more than ε with a chance of at most 2·exp(−2nε²). With n = 100,000 and ε = 0.012 that is 6 · 10⁻¹³.
+/// Checks the samples against the closed-form distribution. By the Dvoretzky–Kiefer–Wolfowitz
+/// inequality, the empirical distribution of n samples deviates from the true one by more than ε
+/// with a probability of at most 2·exp(−2nε²). With n = 100,000 and ε = 0.012, that is 6 · 10⁻¹³.
 #[test]
 fn samples_follow_the_closed_form_of_their_distribution() {
     for distribution in one_of_each() {
@@ -83,10 +85,12 @@ fn samples_follow_the_closed_form_of_their_distribution() {
     }
 }
 
-/// The standard error of the mean is the deviation over the square root of the count; five of them are allowed.
+/// Checks that the sample mean is within five standard errors of the true mean. The standard error
+/// is the standard deviation divided by the square root of the count.
 #[test]
 fn samples_have_the_mean_of_their_distribution() {
-    // LNKD-DISK is left out: with a shape of 1.51 its variance is infinite but for the cut.
+    // LNKD-DISK is omitted because its shape parameter of 1.51 would give it infinite variance
+    // without the cap.
     for distribution in one_of_each().into_iter().filter(|d| *d != lnkd_disk()) {
         let samples: Vec<f64> = samples(&distribution, 100_000)
             .into_iter()
@@ -103,8 +107,9 @@ fn samples_have_the_mean_of_their_distribution() {
     }
 }
 
-/// The closed forms against numbers worked out from the published parameters: 0.9122 · 235 µs · 10/9 + 0.0878 / 1.66 ms
-/// and 0.38 · 1.05 ms · 1.51/0.51 + 0.62 / 0.183 ms (less a little: the cut at an hour).
+/// Checks the closed-form means against values computed from the published parameters. These are
+/// 0.9122 · 235 µs · 10/9 + 0.0878 / 1.66 ms and 0.38 · 1.05 ms · 1.51/0.51 + 0.62 / 0.183 ms,
+/// reduced slightly by the one-hour cap.
 #[test]
 fn the_published_fits_have_the_means_of_their_parameters() {
     assert_eq!(lnkd_ssd().mean(), Span::from_nanos(291_077));
@@ -137,7 +142,8 @@ fn quantiles_are_those_of_the_textbook() {
     );
 }
 
-/// One seed, one trace, on every platform: these numbers must come out under every compiler and every target.
+/// Checks that every compiler and target produces these samples, so that a seed gives the same
+/// trace on every platform.
 #[test]
 fn samples_are_pinned() {
     let pinned: Vec<[u64; 3]> = one_of_each()
@@ -165,7 +171,7 @@ fn samples_are_pinned() {
     );
 }
 
-/// A digest over many samples, so that a difference in one rare last digit shows too.
+/// Checks a digest of many samples, so that even a rare difference in the last digit is detected.
 #[test]
 fn ten_thousand_samples_of_each_kind_are_pinned() {
     let mut digest = 0_u64;
@@ -209,7 +215,7 @@ fn no_draw_leaves_the_range_of_a_distribution() {
 
 #[test]
 fn a_tail_heavier_than_any_mean_has_one_after_the_cut() {
-    // Shape 1: the minimum times one plus the logarithm of how often it goes into an hour.
+    // With a shape of 1, the mean is the minimum times (1 + ln(one hour / minimum)).
     let pareto = Distribution::pareto(millis(1), 1.0).unwrap();
     let expected = 1.0 + libm::log(3_600_000.0);
     assert!((pareto.mean().as_millis_f64() - expected).abs() < 1e-5);
@@ -253,7 +259,7 @@ fn impossible_parameters_are_refused_with_what_was_expected() {
     );
 }
 
-/// What a probe between two data centres might have measured.
+/// Returns a distribution that a probe between two data centres might have measured.
 fn measured() -> Distribution {
     let points = [
         (0, 1),
@@ -273,11 +279,12 @@ fn a_table_gives_the_quantiles_that_were_measured() {
         let near = table.quantile(p).as_millis_f64();
         assert!((near - f64::from(at)).abs() < 0.001, "{p}: {near}");
     }
-    // Half way between two points in the shares is half way in the spans.
+    // A fraction halfway between two points of the table gives a span halfway between those points'
+    // spans.
     assert_eq!(table.sample(u64::MAX / 4, 0), Span::from_nanos(1_499_999));
     assert_eq!(table.sample(0, 0), millis(1));
     assert!(table.sample(u64::MAX, 0) >= Span::from_nanos(199_999_000));
-    // 0.5 · 1.5 + 0.4 · 2 + 0.09 · 21 + 0.01 · 120.
+    // The expected mean is 0.5 · 1.5 + 0.4 · 2 + 0.09 · 21 + 0.01 · 120.
     assert!(
         (table.mean().as_millis_f64() - 4.64).abs() < 1e-6,
         "{}",
