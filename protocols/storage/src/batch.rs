@@ -1,4 +1,4 @@
-//! A batch of changes as bytes: the payload of a frame in the logs of engines.
+//! The binary encoding of a batch of changes, which is the payload of a frame in an engine's log.
 //!
 //! ```text
 //!   put           1u8 · length of the key u32 · length of the value u32 · key · value     (numbers little-endian)
@@ -7,7 +7,7 @@
 //!   delete from   3u8 · length of from u32 · from                                         from ≤ keys
 //! ```
 //!
-//! Changes stand one after the other, and the later one wins.
+//! Changes are stored consecutively, and a later change overrides an earlier one.
 
 use std::fmt;
 
@@ -20,7 +20,7 @@ const TAG_PUT: u8 = 1;
 const TAG_DELETE_RANGE: u8 = 2;
 const TAG_DELETE_FROM: u8 = 3;
 
-/// A change as it stands in a payload.
+/// A change borrowed from a payload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum ChangeView<'a> {
     Put(&'a [u8], &'a [u8]),
@@ -28,7 +28,7 @@ pub(super) enum ChangeView<'a> {
     DeleteRange(&'a [u8], Option<&'a [u8]>),
 }
 
-/// For people.
+/// Formats the change in human-readable form.
 impl fmt::Display for ChangeView<'_> {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match *self {
@@ -43,7 +43,8 @@ impl fmt::Display for ChangeView<'_> {
 }
 
 impl<'a> ChangeView<'a> {
-    /// What it leaves of `key`, if it says anything about it: its value, or `None` for a delete.
+    /// Returns the effect of this change on `key`: `Some(Some(value))` for a put, `Some(None)` for
+    /// a delete, or `None` if the key is unaffected.
     pub(super) fn leaves(&self, key: &[u8]) -> Option<Option<&'a [u8]>> {
         match *self {
             Self::Put(put, value) => (put == key).then_some(Some(value)),
@@ -58,7 +59,7 @@ impl<'a> ChangeView<'a> {
         }
     }
 
-    /// A copy that stands by itself.
+    /// Returns an owned copy of the change.
     pub(super) fn to_change(self) -> Change {
         let copy = Bytes::copy_from_slice;
         match self {
@@ -72,7 +73,7 @@ impl<'a> ChangeView<'a> {
     }
 }
 
-/// Pushes the payload of `batch` to `out`.
+/// Appends the encoding of `batch` to `out`.
 pub(super) fn encode(batch: &[Change], out: &mut Vec<u8>) {
     for change in batch {
         match change {
@@ -86,7 +87,7 @@ pub(super) fn encode(batch: &[Change], out: &mut Vec<u8>) {
     }
 }
 
-/// How many changes there are, if all are well formed.
+/// Checks that all changes in a payload are well formed, and returns their number.
 pub(super) fn check(payload: &[u8]) -> Result<u64, String> {
     let mut count = 0;
     for change in changes(payload) {
@@ -96,7 +97,7 @@ pub(super) fn check(payload: &[u8]) -> Result<u64, String> {
     Ok(count)
 }
 
-/// The changes of a payload, as a batch that stands by itself.
+/// Decodes a payload into an owned batch of changes.
 pub(super) fn owned(payload: &[u8]) -> Result<Vec<Change>, String> {
     let changes = changes(payload);
     changes
@@ -104,7 +105,7 @@ pub(super) fn owned(payload: &[u8]) -> Result<Vec<Change>, String> {
         .collect()
 }
 
-/// The changes of a payload, in their order. After an error there is no more.
+/// Iterates over the changes in a payload, in order. Iteration stops after an error.
 pub(super) fn changes(payload: &[u8]) -> impl Iterator<Item = Result<ChangeView<'_>, String>> {
     let mut rest = payload;
     std::iter::from_fn(move || {
@@ -116,7 +117,7 @@ pub(super) fn changes(payload: &[u8]) -> impl Iterator<Item = Result<ChangeView<
     })
 }
 
-/// Takes the next change off `rest`; `None` at the end.
+/// Consumes the next change from `rest`, or returns `None` at the end of the payload.
 fn next<'a>(rest: &mut &'a [u8]) -> Result<Option<ChangeView<'a>>, String> {
     let Some((&tag, after)) = rest.split_first() else {
         return Ok(None);
@@ -159,7 +160,7 @@ fn take_len(rest: &mut &[u8], max: usize, what: &str) -> Result<usize, String> {
 
 fn push(tag: u8, key: &[u8], second: Option<&Bytes>, out: &mut Vec<u8>) {
     out.push(tag);
-    // Keys and values were checked against their bounds, so that their lengths fit.
+    // Keys and values have been checked against their size limits, so their lengths fit in a `u32`.
     out.extend_from_slice(&(key.len() as u32).to_le_bytes());
     if let Some(second) = second {
         out.extend_from_slice(&(second.len() as u32).to_le_bytes());

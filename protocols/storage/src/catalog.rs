@@ -1,4 +1,4 @@
-//! The engines by name, as scenario files and the command line know them.
+//! The catalog of engines, with the names used in scenario files and on the command line.
 
 use std::fmt;
 
@@ -12,7 +12,7 @@ use super::{
     btree::BTreeEngine, cow::CowEngine, hash::HashEngine, log::LogEngine, memory::MemoryEngine,
 };
 
-/// Which engine.
+/// A kind of storage engine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum EngineKind {
     /// [`MemoryEngine`].
@@ -30,60 +30,64 @@ pub enum EngineKind {
     Cow,
 }
 
-/// How to open an engine.
+/// Options for opening an engine.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EngineOptions {
-    /// What the names of its files begin with: partitions of one node share its disk under different prefixes.
+    /// The prefix of the engine's file names. Partitions on the same node share its disk by using
+    /// different prefixes.
     pub file_prefix: String,
-    /// What to do about damage to what was durable once: refuse, or salvage what is left.
+    /// Whether the engine refuses to open or salvages what it can when previously durable data is
+    /// corrupt.
     pub on_corruption: OnCorruption,
-    /// When writes become durable.
+    /// The point at which writes become durable.
     pub durability: Durability,
     /// Settings of the hash-indexed log.
     pub hash: HashOptions,
-    /// How an LSM tree is tuned.
+    /// Settings of the LSM tree.
     pub lsm: LsmOptions,
     /// Settings of the page B-tree.
     pub btree: BTreeOptions,
     /// Settings of the copy-on-write B-tree.
     pub cow: CowOptions,
-    /// A bug to have, for tests of tests.
+    /// A planted bug, used to check that the tests detect it.
     pub planted: Planted,
 }
 
-/// When writes become durable. It says nothing about files that only the engine knows of: those are always synced before
-/// anything hangs on them.
+/// The point at which writes become durable. This does not affect the engine's internal files,
+/// which are always synced before anything depends on them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Durability {
-    /// Before each write returns.
+    /// Each write is durable before it returns.
     EachWrite,
-    /// When the caller syncs, which makes all writes since the last time durable at once: group commit.
+    /// Writes become durable when the caller syncs. One sync covers all writes since the previous
+    /// one (group commit).
     #[default]
     Group,
-    /// When the operating system happens to write them: a sync does nothing. A crash may lose everything since the engine
-    /// was opened, and still loses no middle.
+    /// Syncs do nothing, so writes become durable only when the operating system flushes them. A
+    /// crash may lose everything since the engine was opened, but never leaves a gap in the
+    /// sequence of writes.
     Never,
 }
 
-/// What opening an engine gives, or why it did not.
+/// The result of opening an engine.
 pub type Opened = Result<(Box<dyn Engine>, Recovery), EngineError>;
 
-/// An engine of the [`CATALOG`].
+/// An entry in the engine [`CATALOG`].
 #[derive(Clone, Copy, Debug)]
 pub struct EngineEntry {
-    /// Which it is.
+    /// The kind of engine.
     pub kind: EngineKind,
-    /// Its name in scenario files and on the command line.
+    /// The engine's name in scenario files and on the command line.
     pub name: &'static str,
-    /// One line on it.
+    /// A one-line description of the engine.
     pub about: &'static str,
-    /// What can be chosen about it.
+    /// The engine's configurable settings.
     pub settings: &'static [Setting],
-    /// Opens it on a disk: makes its files, or recovers what they hold.
+    /// Opens the engine on a disk, creating its files or recovering their contents.
     pub open: fn(&mut dyn Disk, &EngineOptions) -> Opened,
 }
 
-/// All engines. A new one is one more line here.
+/// All engines. To add an engine, add an entry here.
 pub const CATALOG: &[EngineEntry] = &[
     EngineEntry {
         kind: EngineKind::Memory,
@@ -144,24 +148,24 @@ pub const CATALOG: &[EngineEntry] = &[
     },
 ];
 
-/// Opens an engine on `disk`: makes its files, or recovers what they hold.
+/// Opens an engine on `disk`, creating its files or recovering their contents.
 pub fn open_engine(kind: EngineKind, disk: &mut dyn Disk, options: &EngineOptions) -> Opened {
     (kind.entry().open)(disk, options)
 }
 
 impl EngineKind {
-    /// The engine of this name, if there is one.
+    /// Returns the engine with the given name, if there is one.
     pub fn from_name(name: &str) -> Option<Self> {
         let entry = CATALOG.iter().find(|entry| entry.name == name);
         entry.map(|entry| entry.kind)
     }
 
-    /// Its name.
+    /// Returns the engine's name.
     pub fn name(self) -> &'static str {
         self.entry().name
     }
 
-    /// Its entry in the [`CATALOG`].
+    /// Returns the engine's entry in the [`CATALOG`].
     pub fn entry(self) -> &'static EngineEntry {
         let entry = CATALOG.iter().find(|entry| entry.kind == self);
         entry.expect("every kind is in the catalog")

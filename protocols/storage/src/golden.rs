@@ -1,9 +1,10 @@
-//! What golden scripts look like, whoever they are for: commands in blocks, each with what it has answered behind a line `---`.
-//! Lines that begin with `#` are comments.
+//! The format shared by all golden scripts. A script consists of blocks of commands, each followed
+//! by a `---` line and the output of those commands. Lines that begin with `#` are comments.
 
 use std::fmt::Write as _;
 
-/// The same text with the answers as they are now.
+/// Runs the script's commands and returns the script with the expected output replaced by the
+/// actual output.
 pub(crate) fn answered(script: &str, mut run: impl FnMut(&str) -> String) -> String {
     let mut out = String::new();
     let mut is_answer = false;

@@ -1,187 +1,195 @@
-//! What an engine lets people see of its insides: plain data for panels, commands and pictures.
+//! Plain data that describes an engine's internals, for use by panels, commands and pictures.
 
 use super::lsm::LsmShape;
 use super::pages::pool::{Frame, Pool};
 use super::pages::{CAPACITY_BYTES, Kind, PageNo};
 use super::{EngineStats, Lsn};
 
-/// An engine's insides now. Takes no disk and changes nothing.
+/// A description of an engine's current internal state. Producing it needs no disk access and has
+/// no side effects.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Inspection {
     /// The engine's name in the catalog.
     pub engine: &'static str,
-    /// How it has fared.
+    /// The engine's statistics.
     pub stats: EngineStats,
-    /// What it is made of. Each engine has its own form.
+    /// The engine's data structures, in an engine-specific form.
     pub structure: Structure,
 }
 
-/// What an engine is made of.
+/// The data structures of an engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Structure {
     /// An ordered map in memory.
     Map,
-    /// One file of batches.
+    /// A single file of batches.
     Log(LogFile),
-    /// Segments, and a directory of keys in memory, whose size is in the stats.
+    /// Segment files and an in-memory key directory. The size of the directory is reported in the
+    /// statistics.
     Segments {
-        /// The oldest first; the last is the active one.
+        /// The segments, oldest first. The last is the active segment.
         segments: Vec<SegmentView>,
-        /// Files that merges have replaced and that snapshots still need.
+        /// The number of files that merges have replaced but that snapshots still need.
         kept_for_snapshots: u64,
-        /// A merge under way: how many segments it makes into one, and how many bytes that one has.
+        /// The number of input segments and the output size in bytes for the current merge, or
+        /// `None` if no merge is in progress.
         merging: Option<(u64, u64)>,
     },
     /// Memtables and sorted tables.
     Lsm(Box<LsmShape>),
-    /// A B-tree: of pages changed in place, or copied on write.
+    /// A B-tree whose pages are either updated in place or copied on write.
     Tree(Box<TreeShape>),
 }
 
 /// The file of the append-only log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogFile {
-    /// Its name.
+    /// The name of the file.
     pub file: String,
-    /// Its length in bytes.
+    /// The length of the file, in bytes.
     pub bytes: u64,
-    /// How many of them are known to be durable.
+    /// The number of bytes that are known to be durable.
     pub durable_bytes: u64,
-    /// Batches in it.
+    /// The number of batches in the file.
     pub batches: u64,
-    /// Snapshots that are held: each is a length of the file.
+    /// The open snapshots, each represented by a file length.
     pub snapshots: Vec<u64>,
 }
 
 /// A segment of the hash-indexed log.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct SegmentView {
-    /// Its name.
+    /// The name of the file.
     pub file: String,
-    /// The numbers it stands for, from this one.
+    /// The first segment number that this segment covers.
     pub first: u64,
-    /// To this one.
+    /// The last segment number that this segment covers.
     pub last: u64,
-    /// Where its batches begin.
+    /// The log position at which the segment's batches start.
     pub from: Lsn,
-    /// Where they end.
+    /// The log position at which the segment's batches end.
     pub to: Lsn,
-    /// Its length in bytes.
+    /// The length of the file, in bytes.
     pub bytes: u64,
-    /// Bytes of records that the directory points to.
+    /// The size in bytes of the records that the key directory points to.
     pub live_bytes: u64,
-    /// Bytes of tombstones.
+    /// The size in bytes of the tombstones.
     pub tombstone_bytes: u64,
-    /// Bytes of records that were replaced or deleted.
+    /// The size in bytes of the records that have been replaced or deleted.
     pub dead_bytes: u64,
-    /// It is the one that is written.
+    /// Whether this is the segment that is being written.
     pub is_active: bool,
-    /// It was made by a merge.
+    /// Whether the segment was produced by a merge.
     pub is_merged: bool,
-    /// It has a hint.
+    /// Whether the segment has a hint file.
     pub has_hint: bool,
-    /// A merge that is under way reads it.
+    /// Whether a merge in progress is reading the segment.
     pub is_merging: bool,
 }
 
-/// A B-tree.
+/// The structure of a B-tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TreeShape {
-    /// The file of pages.
+    /// The name of the page file.
     pub file: String,
-    /// The root page.
+    /// The number of the root page.
     pub root: u32,
-    /// Levels; 1: the root is a leaf.
+    /// The number of levels. This is 1 if the root is a leaf.
     pub height: u8,
-    /// Pages of the file, its two meta pages included.
+    /// The number of pages in the file, including the two meta pages.
     pub page_count: u32,
-    /// Pages that nobody uses.
+    /// The number of unused pages.
     pub free_pages: u32,
-    /// Their numbers, and those that only snapshots and meta pages still need, where the engine has them in memory.
+    /// Two lists of page numbers: the free pages, and the pages that are still needed only by
+    /// snapshots and meta pages. This is `None` if the engine does not have these lists in memory.
     pub free_list: Option<(Vec<u32>, Vec<u32>)>,
-    /// Bytes of keys and values in thousandths of the pages in use.
+    /// The total size of the keys and values as a fraction of the size of the pages in use, in
+    /// thousandths.
     pub fill_per_mille: u64,
     /// The buffer pool.
     pub pool: PoolShape,
-    /// The pages that the last operation looked at, in its order, as far as they are in memory.
+    /// The pages that the last operation visited, in order. Only pages that are in memory are
+    /// included.
     pub path: Vec<PageShape>,
-    /// The pages in memory, by number.
+    /// The pages in memory, ordered by page number.
     pub pages: Vec<PageShape>,
     /// The number of the newest meta page.
     pub meta_number: u64,
-    /// What each snapshot that is held stands for: a number of batches, or an epoch.
+    /// The open snapshots, each represented by a batch count or an epoch.
     pub snapshots: Vec<u64>,
-    /// Pages that are kept for snapshots alone.
+    /// The number of pages that are kept only for snapshots.
     pub old_pages: u64,
     /// The redo log, if there is one.
     pub log: Option<LogShape>,
 }
 
-/// A buffer pool.
+/// The state of a buffer pool.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct PoolShape {
-    /// The most pages it should have.
+    /// The target maximum number of pages in the pool.
     pub capacity: u64,
-    /// Pages in it.
+    /// The number of pages in the pool.
     pub pages: u64,
-    /// Those that the file does not have like this.
+    /// The number of pages that differ from their copy in the file.
     pub dirty: u64,
-    /// Looks at pages that were in it.
+    /// The number of page accesses that were served from the pool.
     pub hits: u64,
-    /// Looks at pages that had to be read.
+    /// The number of page accesses that required a disk read.
     pub misses: u64,
 }
 
 /// The redo log of a B-tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct LogShape {
-    /// Its files.
+    /// The number of log files.
     pub segments: u64,
-    /// Their bytes.
+    /// The total size of the log files, in bytes.
     pub bytes: u64,
-    /// Redo would begin after this batch.
+    /// The batch after which recovery would start replaying the log.
     pub redo_after: u64,
-    /// Bytes that it would read.
+    /// The number of log bytes that recovery would replay.
     pub redo_bytes: u64,
-    /// Checkpoints since the engine was opened.
+    /// The number of checkpoints since the engine was opened.
     pub checkpoints: u64,
-    /// A checkpoint is under way, and has so many pages to write.
+    /// The number of pages that the current checkpoint has yet to write, or `None` if no checkpoint
+    /// is in progress.
     pub checkpoint_pages_left: Option<u64>,
-    /// The first change of a page after a checkpoint puts its image into the log.
+    /// Whether the first change to a page after a checkpoint writes the full page image to the log.
     pub full_page_images: bool,
 }
 
 /// A page of a B-tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PageShape {
-    /// Its number.
+    /// The page number.
     pub page: u32,
-    /// What it is for.
+    /// The kind of page.
     pub kind: PageKind,
-    /// Its level; 0: a leaf, or no page of the tree itself.
+    /// The page's level in the tree. This is 0 for leaves and for pages outside the tree structure.
     pub level: u8,
-    /// Rows of a leaf, separators of an inner page, entries of a list, bytes of an overflow page.
+    /// The number of rows in a leaf, separators in an inner page, entries in a list page, or bytes
+    /// in an overflow page.
     pub count: u64,
-    /// Bytes of it that are used.
+    /// The number of bytes in use.
     pub used_bytes: u64,
-    /// Bytes of it that can be used.
+    /// The number of usable bytes.
     pub capacity_bytes: u64,
-    /// Whether the file has something else.
+    /// Whether the page differs from its copy in the file.
     pub is_dirty: bool,
     /// The children of an inner page.
     pub children: Vec<u32>,
 }
 
-/// What a page of a B-tree is for.
+/// The kind of a B-tree page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum PageKind {
-    /// Rows.
+    /// A page of rows.
     Leaf,
-    /// Separators and children.
+    /// A page of separators and child pointers.
     Inner,
-    /// A part of a long key or value.
+    /// A page that holds part of a long key or value.
     Overflow,
-    /// A part of the list of free pages.
+    /// A page that holds part of the free list.
     FreeList,
 }
 

@@ -1,9 +1,11 @@
-//! Keys as copy-on-write trees hold them: with their first eight bytes as a number. Most comparisons end there, without a
-//! look at the heap; those of short keys do so even if the keys are equal.
+//! Keys for copy-on-write trees. Each key caches its first eight bytes as an integer, so most
+//! comparisons need only that integer and do not touch the heap. Short keys avoid the heap even
+//! when they are equal.
 //!
-//! A key's head is its first eight bytes, padded with zeros, as a big-endian number; so heads never contradict the order of
-//! keys, and keys of equal heads are ordered by their bytes. A map whose keys all begin alike takes the eight bytes behind
-//! that instead, of every key and probe.
+//! A key's *head* is its first eight bytes, padded with zeros and read as a big-endian integer. The
+//! order of heads is therefore consistent with the order of keys, and keys with equal heads are
+//! ordered by their bytes. If all keys in a map share a prefix, the head of every key and probe is
+//! taken from the eight bytes after that prefix instead.
 
 use std::cmp::Ordering;
 
@@ -23,7 +25,8 @@ impl Key {
         Self::behind(0, bytes)
     }
 
-    /// With the eight bytes behind the first `skip`, which are the same in all keys of the map.
+    /// Creates a key whose cached head is the eight bytes that follow the first `skip` bytes. All
+    /// keys in the map must share those first `skip` bytes.
     #[inline]
     pub(super) fn behind(skip: usize, bytes: Bytes) -> Self {
         let head = head_of(&bytes[skip..]);
@@ -45,7 +48,7 @@ impl PartialOrd for Key {
     }
 }
 
-/// A key that is looked for.
+/// A borrowed key used for lookups.
 pub(super) struct Probe<'a> {
     pub(super) head: u64,
     pub(super) bytes: &'a [u8],
@@ -79,7 +82,7 @@ impl Comparable<Key> for Probe<'_> {
     }
 }
 
-/// The first eight bytes as a number of the same order.
+/// Returns the first eight bytes of a key as an integer that preserves their order.
 #[inline]
 pub(super) fn head_of(key: &[u8]) -> u64 {
     let head = key.first_chunk::<8>().copied().unwrap_or_else(|| {
@@ -90,10 +93,10 @@ pub(super) fn head_of(key: &[u8]) -> u64 {
     u64::from_be_bytes(head)
 }
 
-/// The order of two keys with equal heads.
+/// Compares two keys that have equal heads.
 #[inline]
 fn compare_behind_heads(one: &[u8], other: &[u8]) -> Ordering {
-    // Nothing but the padding of their heads can tell short keys apart.
+    // Short keys with equal heads can differ only in their length.
     if one.len() <= 8 && other.len() <= 8 {
         return one.len().cmp(&other.len());
     }

@@ -1,24 +1,24 @@
 #![doc = include_str!("../README.md")]
+//! Storage engines, which store a node's keys and values on its disk.
 //!
-//! Storage engines: how one node keeps keys and values on its disk.
-//!
-//! Every engine meets one contract, [`Engine`]; any engine runs under any protocol, on a simulated disk or on a real
-//! directory, with the same bytes. Calls take the disk as an argument, since a process is lent its disk for the
-//! length of a handler only.
+//! Every engine implements the [`Engine`] trait. Any engine can run under any protocol, and writes
+//! the same bytes to a simulated disk as to a real directory. Methods take the disk as an argument,
+//! because a process borrows its disk only for the duration of a handler.
 //!
 //! ```text
-//!   memory   an ordered map, cheap to copy; nothing survives        what the others are measured against
-//!   log      append, and scan back from the end                     the simplest thing that survives a crash
-//!   hash     append, and keep in memory where each key is           one read for a get; all keys in memory
-//!   lsm      memtables, sorted tables, compaction                   writes as cheap as a log's, and reads too
-//!   btree    pages changed in place, and a log that mends them      reads are quick, small writes cost pages later
-//!   cow      pages copied, and a root that moves                    no recovery, free snapshots, whole pages at each sync
+//!   memory   an ordered map; cheap to copy, not durable             the baseline for the other engines
+//!   log      append, and scan back from the end                     the simplest design that survives a crash
+//!   hash     append, with an in-memory index of keys                one read per get; all keys in memory
+//!   lsm      memtables, sorted tables, compaction                   writes as cheap as a log's, and cheap reads
+//!   btree    pages updated in place, with a log for recovery        fast reads; small writes cost whole pages later
+//!   cow      pages copied on write, with a new root each time       no recovery, free snapshots, whole pages per sync
 //! ```
 //!
-//! Files of engines and of replicated logs are framed alike: [`frame`] says how, and how recovery tells a write that a
-//! crash tore from damage to what was promised. A new engine is a folder with its chapter and one line each
-//! in the [`CATALOG`] and in `salvage`; it must pass the shared golden scripts, the model test and the crash tests (`tests/src/engines`) before its
-//! own.
+//! Engine files and replicated logs use the same framing. [`frame`] describes it, and explains how
+//! recovery distinguishes a write torn by a crash from corruption of durable data. A new engine
+//! needs a documented folder, and one line each in the [`CATALOG`] and in `salvage`. It must pass
+//! the shared golden scripts, the model test and the crash tests (`tests/src/engines`), in addition
+//! to its own tests.
 
 mod batch;
 pub mod btree;
@@ -65,18 +65,19 @@ pub use stats::{EngineStats, Milestones};
 use bytes::Bytes;
 use seedbed_sim::{Disk, DiskError, Halt, SyncTicket};
 
-/// The longest key, in bytes. The empty key is legal.
+/// The maximum length of a key, in bytes. Empty keys are allowed.
 pub const KEY_BYTES_MAX: usize = 64 * 1024;
-/// The longest value, in bytes. The empty value is legal.
+/// The maximum length of a value, in bytes. Empty values are allowed.
 pub const VALUE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// A position in an engine's log: how much of it comes before. Zero is the beginning. What is counted (batches, bytes)
-/// is the engine's to say; positions of two engines can be compared when one was made from the other's log.
+/// A position in an engine's log, counted from zero at the start. Each engine chooses its unit,
+/// such as batches or bytes. The positions of two engines are comparable if one was built from the
+/// other's log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Lsn(pub u64);
 
 impl Change {
-    /// Whether what `key` held before is gone after it.
+    /// Returns whether this change overwrites or deletes `key`.
     pub fn touches(&self, key: &[u8]) -> bool {
         match self {
             Self::Put(put, _) => put == key,
@@ -86,7 +87,7 @@ impl Change {
     }
 }
 
-/// The bounds of a range that is deleted.
+/// Returns the bounds of a range delete.
 fn range_bounds<'a>(from: &'a [u8], to: Option<&'a Bytes>) -> Bounds<'a> {
     Bounds {
         from: Some(from),
@@ -94,7 +95,8 @@ fn range_bounds<'a>(from: &'a [u8], to: Option<&'a Bytes>) -> Bounds<'a> {
     }
 }
 
-/// A snapshot, until it is released. Snapshots are named by number: nothing hangs on who still holds one.
+/// The ID of a snapshot, which is valid until the snapshot is released. The ID is a plain number,
+/// so holding or dropping it has no effect on the snapshot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SnapshotId(pub u64);
 
@@ -110,105 +112,106 @@ pub struct Row {
 /// One change in a batch.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Change {
-    /// Set a key.
+    /// Sets a key to a value.
     Put(Bytes, Bytes),
-    /// Remove a key; removing an absent one is fine.
+    /// Removes a key. Removing an absent key is not an error.
     Delete(Bytes),
-    /// Remove every key within bounds, however many there are; an empty range is fine.
+    /// Removes every key in a range. The range may be empty or contain any number of keys.
     DeleteRange {
-        /// The smallest key, inclusive; the empty key is the first.
+        /// The inclusive lower bound. The empty key sorts first.
         from: Bytes,
-        /// The largest key, exclusive; `None`: past the last.
+        /// The exclusive upper bound, or `None` for no upper bound.
         to: Option<Bytes>,
     },
 }
 
-/// Which way a scan goes.
+/// The direction of a scan.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ScanDirection {
-    /// From the smallest key up.
+    /// Ascending key order.
     Forward,
-    /// From the largest key down.
+    /// Descending key order.
     Backward,
 }
 
-/// The keys a scan covers: from `from` (inclusive; `None`: the first) to `to` (exclusive; `None`: past the last),
-/// whichever way it goes.
+/// The range of keys that a scan covers, regardless of its direction. `from` is inclusive and `to`
+/// is exclusive. A bound of `None` leaves that end open.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Bounds<'a> {
-    /// The smallest key, inclusive.
+    /// The inclusive lower bound.
     pub from: Option<&'a [u8]>,
-    /// The largest key, exclusive.
+    /// The exclusive upper bound.
     pub to: Option<&'a [u8]>,
 }
 
 impl Bounds<'_> {
-    /// Whether `key` is within them.
+    /// Returns whether `key` is within the bounds.
     pub fn contains(&self, key: &[u8]) -> bool {
         self.from.is_none_or(|from| from <= key) && self.to.is_none_or(|to| key < to)
     }
 
-    /// Whether no key can be within them.
+    /// Returns whether the bounds exclude every key.
     pub fn is_empty(&self) -> bool {
         self.to
             .is_some_and(|to| self.from.unwrap_or_default() >= to)
     }
 }
 
-/// How far a slice of background work got.
+/// The progress made by one slice of background work.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Progress {
-    /// Bytes that were read and written.
+    /// The number of bytes read and written.
     pub bytes: u64,
-    /// Whether there is nothing left to do, until more is written.
+    /// Whether no work remains until more data is written.
     pub is_idle: bool,
 }
 
 impl Progress {
-    /// Nothing was to be done.
+    /// The progress reported when there was no work to do.
     pub const IDLE: Self = Self {
         bytes: 0,
         is_idle: true,
     };
 }
 
-/// What opening an engine found.
+/// Statistics about the recovery performed when an engine was opened.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Recovery {
-    /// Records read back.
+    /// The number of records read.
     pub records: u64,
-    /// Bytes read for it.
+    /// The number of bytes read.
     pub read_bytes: u64,
-    /// Bytes cut off the end of the log: a write that a crash had torn.
+    /// The number of bytes truncated from the end of the log because a crash had torn a write.
     pub torn_bytes: u64,
-    /// Bytes of damaged records that a salvage left out.
+    /// The number of bytes of corrupt records that were skipped during salvage.
     pub corrupt_bytes: u64,
 }
 
-/// Why an engine can't do what it was asked.
+/// An error from a storage engine.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum EngineError {
-    /// The disk refused.
+    /// A disk operation failed.
     #[error(transparent)]
     Disk(#[from] DiskError),
-    /// A file holds what this engine never wrote there. Not a torn tail: refused, nothing changed.
+    /// A file contains data that the engine did not write, other than a torn tail. The engine
+    /// rejects the file and changes nothing.
     #[error("{file:?} is corrupt at byte {offset}: {what}")]
     Corrupt {
-        /// The file.
+        /// The name of the file.
         file: String,
-        /// Where in it.
+        /// The byte offset of the corruption in the file.
         offset: u64,
-        /// What is wrong.
+        /// A description of the corruption.
         what: String,
     },
-    /// A file is of another format or version.
+    /// A file has the wrong format or version.
     #[error("{file:?} is {found}; this engine reads {expected}")]
     Format {
-        /// The file.
+        /// The name of the file.
         file: String,
-        /// What it is.
+        /// The format that was found.
         found: String,
-        /// What it should be.
+        /// The format that was expected.
         expected: String,
     },
     /// The key is longer than [`KEY_BYTES_MAX`].
@@ -217,58 +220,60 @@ pub enum EngineError {
     /// The value is longer than [`VALUE_BYTES_MAX`].
     #[error("a value of {0} bytes exceeds the limit of {VALUE_BYTES_MAX}")]
     ValueTooLong(usize),
-    /// The changes of one batch take more bytes than one record of the log may have.
+    /// A batch is larger than the maximum size of a log record.
     #[error("a batch of {0} bytes exceeds the limit of {max}", max = frame::PAYLOAD_BYTES_MAX)]
     BatchTooLong(usize),
-    /// The engine keeps no log that could be shipped.
+    /// The engine has no log that can be shipped.
     #[error("this engine keeps no log, so it can't ship or apply one")]
     NoLog,
-    /// The log's beginning is gone: background work has dropped it. A copy must begin with a snapshot.
+    /// Background work has discarded the requested part of the log. A copy must start from a
+    /// snapshot instead.
     #[error("the log begins at {}, so it can't be read from {}", oldest.0, from.0)]
     LogGone {
-        /// What was asked for.
+        /// The requested position.
         from: Lsn,
-        /// Where the log begins now.
+        /// The position at which the log now starts.
         oldest: Lsn,
     },
-    /// The slice begins past the end of the log it should be appended to.
+    /// The slice starts past the end of the log to which it would be appended.
     #[error("the log ends at {}; a slice from {} leaves a gap", end.0, from.0)]
     LogGap {
-        /// Where the log ends.
+        /// The position at which the log ends.
         end: Lsn,
-        /// Where the slice begins.
+        /// The position at which the slice starts.
         from: Lsn,
     },
-    /// The slice is of another engine or of another version.
+    /// The slice comes from a different engine or version.
     #[error("the log is in {found}, but this engine reads {expected}")]
     LogForeign {
-        /// What it is.
+        /// The format that was found.
         found: String,
-        /// What it should be.
+        /// The format that was expected.
         expected: String,
     },
-    /// The slice is not what was shipped.
+    /// The slice is corrupt: it fails its checksum or is malformed.
     #[error("the slice of the log fails its checksum or is malformed")]
     LogDamaged,
-    /// A bulk load needs something that it was not given.
+    /// A precondition of a bulk load was not met.
     #[error("a bulk load needs {0}")]
     BulkLoad(&'static str),
-    /// No such snapshot; it was released, or never taken.
+    /// The snapshot has been released or never existed.
     #[error("there is no snapshot {number}", number = .0.0)]
     NoSnapshot(SnapshotId),
-    /// An earlier sync failed: what is on the disk is unknown until the engine is opened again.
+    /// An earlier sync failed, so the state of the disk is unknown until the engine is reopened.
     #[error("an earlier sync failed; open the engine again")]
     Poisoned,
 }
 
 impl EngineError {
-    /// Whether it is unknown from now on what the disk holds, so that the engine must be opened again.
+    /// Returns whether the error leaves the disk in an unknown state, so that the engine must be
+    /// reopened.
     fn poisons(&self) -> bool {
         matches!(self, Self::Disk(DiskError::Sync { .. }) | Self::Poisoned)
     }
 }
 
-/// Replicas are fail-stop: what the disk or the engine refuses stops the node.
+/// Replicas are fail-stop, so any disk or engine error halts the node.
 impl From<EngineError> for Halt {
     fn from(error: EngineError) -> Self {
         match error {
@@ -278,11 +283,13 @@ impl From<EngineError> for Halt {
     }
 }
 
-/// What every storage engine does. A write is visible at once and durable once a sync that began after it is done.
+/// The interface that every storage engine implements. A write is visible immediately, and is
+/// durable once a sync that started after it has completed.
 ///
-/// `disk` must be the same disk at every call. Errors leave the engine as it was, but for [`EngineError::Poisoned`].
+/// `disk` must be the same disk in every call. Errors leave the engine unchanged, except for
+/// [`EngineError::Poisoned`].
 pub trait Engine: Send + Sync {
-    /// The value of `key` now, or as it was at a snapshot.
+    /// Returns the current value of `key`, or its value at the snapshot `at`.
     fn get(
         &mut self,
         disk: &mut dyn Disk,
@@ -290,9 +297,10 @@ pub trait Engine: Send + Sync {
         at: Option<SnapshotId>,
     ) -> Result<Option<Bytes>, EngineError>;
 
-    /// Pushes to `out` at most `limit` rows within `bounds`, in the direction's order. Returns the key of the first
-    /// row that was left out because of the limit: a forward scan goes on with it as `from`; a backward scan goes on
-    /// with it as its inclusive upper end, that is with `to` set to this key followed by a zero byte.
+    /// Appends at most `limit` rows within `bounds` to `out`, in the given direction. Returns the
+    /// key of the first row omitted because of the limit. To continue a forward scan, pass that key
+    /// as `from`. To continue a backward scan, set `to` to that key followed by a zero byte, so
+    /// that the key itself is included.
     fn scan(
         &mut self,
         disk: &mut dyn Disk,
@@ -303,46 +311,52 @@ pub trait Engine: Send + Sync {
         out: &mut Vec<Row>,
     ) -> Result<Option<Bytes>, EngineError>;
 
-    /// Makes all changes in their order, all or none of them after a crash. Returns the log's end after them.
+    /// Applies a batch of changes in order. A crash preserves either all of the changes or none.
+    /// Returns the end position of the log after the batch.
     fn write(&mut self, disk: &mut dyn Disk, batch: &[Change]) -> Result<Lsn, EngineError>;
 
-    /// Makes all writes so far durable, and waits for it.
+    /// Blocks until all writes so far are durable.
     fn sync(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError>;
 
-    /// Begins to make all writes so far durable. `None`: they are already, or never will be (an engine in memory).
+    /// Starts making all writes so far durable. Returns `None` if they are already durable, or if
+    /// they never will be, as with an in-memory engine.
     fn sync_later(&mut self, disk: &mut dyn Disk) -> Result<Option<SyncTicket>, EngineError>;
 
-    /// A sync that [`Engine::sync_later`] began is done. Returns how far the log is now known to be durable; a ticket
-    /// that is not the engine's changes nothing.
+    /// Handles the completion of a sync started by [`Engine::sync_later`]. Returns the position up
+    /// to which the log is now known to be durable. A ticket that does not belong to this engine is
+    /// ignored.
     fn on_synced(&mut self, ticket: SyncTicket) -> Lsn;
 
-    /// A view of the content as it is now, until it is released.
+    /// Takes a snapshot of the current contents, which remains valid until it is released.
     fn snapshot(&mut self) -> SnapshotId;
 
-    /// Gives a snapshot back. An unknown one is no error.
+    /// Releases a snapshot. Releasing an unknown snapshot is not an error.
     fn release(&mut self, snapshot: SnapshotId);
 
-    /// Does a slice of the background work that is due (merging, compaction, checkpoints): one step at least if there is
-    /// any, and no further step once about `budget_bytes` were read and written. The caller schedules it: by a timer in
-    /// a simulation, in its own loop on a real machine. What is read through it before, during and after is the same. An
-    /// error leaves the work undone and the content as it was.
+    /// Performs a slice of any background work that is due, such as merging, compaction or
+    /// checkpointing. It takes at least one step if there is work, and stops once about
+    /// `budget_bytes` have been read and written. The caller schedules these calls, using a timer
+    /// in a simulation or its own loop on a real machine. Background work never changes the results
+    /// of reads. An error leaves the work undone and the contents unchanged.
     fn maintain(&mut self, disk: &mut dyn Disk, budget_bytes: u64)
     -> Result<Progress, EngineError>;
 
-    /// Does what makes opening it again quick: its log is read from the last checkpoint on. Without such a log there is nothing to do.
+    /// Writes a checkpoint so that reopening the engine is fast, since recovery reads the log only
+    /// from the last checkpoint. Does nothing if the engine has no such log.
     ///
     /// # Errors
-    /// As [`Engine::maintain`].
+    /// Returns the same errors as [`Engine::maintain`].
     fn checkpoint(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let _ = disk;
         Ok(())
     }
 
-    /// Does all the background work that there can be, due or not, so that reads have the shortest way and nothing takes
-    /// space that need not: for who can wait for it. Returns how many bytes were read and written.
+    /// Performs all possible background work, whether or not it is due, so that reads are as fast
+    /// as possible and no space is wasted. This is meant for callers that can afford to wait.
+    /// Returns the number of bytes read and written.
     ///
     /// # Errors
-    /// As [`Engine::maintain`].
+    /// Returns the same errors as [`Engine::maintain`].
     fn compact(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {
         let mut bytes = 0;
         loop {
@@ -354,13 +368,15 @@ pub trait Engine: Send + Sync {
         }
     }
 
-    /// The log from `from` on, for [`Engine::apply_log`] elsewhere: whole batches, at least one if there is one, and no
-    /// more once they take `max_bytes`. What is shipped may not be durable here yet: compare with [`EngineStats`]'s
-    /// `durable`. Log shipping needs a log: an engine without one refuses.
+    /// Returns a slice of the log starting at `from`, to pass to [`Engine::apply_log`] on another
+    /// engine. The slice contains only whole batches and ends once it reaches `max_bytes`. It
+    /// includes at least one batch if any are available. The batches may not be durable on this
+    /// engine yet. To find out, check the `durable` field of [`EngineStats`].
     ///
     /// # Errors
-    /// [`EngineError::NoLog`]; [`EngineError::LogGone`] when background work has dropped that part;
-    /// [`EngineError::LogGap`] when `from` is past the end.
+    /// Returns [`EngineError::NoLog`] if the engine has no log, [`EngineError::LogGone`] if
+    /// background work has discarded that part of it, and [`EngineError::LogGap`] if `from` is past
+    /// the end.
     fn log_since(
         &mut self,
         disk: &mut dyn Disk,
@@ -371,35 +387,39 @@ pub trait Engine: Send + Sync {
         Err(EngineError::NoLog)
     }
 
-    /// Makes the writes of a slice that are new here, in their order, each batch whole; what was applied before is passed
-    /// over, so a slice may come twice. Returns the log's end. An engine whose own clients write too has a log of its
-    /// own, and must not be given another's.
+    /// Applies the new batches in a slice in order, and returns the end position of the log. Each
+    /// batch is applied atomically. Batches that have already been applied are skipped, so a slice
+    /// can safely be delivered twice. An engine that also accepts writes from its own clients has
+    /// its own log, and must not be given another engine's.
     ///
     /// # Errors
-    /// [`EngineError::NoLog`], [`EngineError::LogForeign`], [`EngineError::LogGap`], [`EngineError::LogDamaged`].
+    /// May return [`EngineError::NoLog`], [`EngineError::LogForeign`], [`EngineError::LogGap`] or
+    /// [`EngineError::LogDamaged`].
     fn apply_log(&mut self, disk: &mut dyn Disk, slice: &LogSlice) -> Result<Lsn, EngineError> {
         let _ = (disk, slice);
         Err(EngineError::NoLog)
     }
 
-    /// How it has fared.
+    /// Returns the engine's statistics.
     fn stats(&self) -> EngineStats;
 
-    /// What it has come to, in a few numbers: cheap enough to be asked for after every event.
+    /// Returns a few counters of the engine's activity. This is cheap enough to call after every
+    /// event.
     fn milestones(&self) -> Milestones {
         Milestones::default()
     }
 
-    /// Its insides, for people.
+    /// Returns a description of the engine's internal structure, for display.
     fn inspect(&self) -> Inspection;
 
-    /// Reads every byte it has and checks it against every invariant.
+    /// Reads all of the engine's data and checks it against every invariant.
     fn verify(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError>;
 
-    /// Its files as text for people, line by line, with what is in each place.
+    /// Writes a human-readable description of the layout and contents of the engine's files, one
+    /// line at a time.
     fn dump(&mut self, disk: &mut dyn Disk, line: &mut dyn FnMut(&str)) -> Result<(), EngineError>;
 
-    /// A copy for a fork of the world.
+    /// Clones the engine when the simulation is forked.
     fn clone_box(&self) -> Box<dyn Engine>;
 
     /// Sets one key.
@@ -419,7 +439,8 @@ impl Clone for Box<dyn Engine> {
     }
 }
 
-/// Checks every key and value of a batch against its bound, before anything is changed. Returns their bytes.
+/// Checks every key and value in a batch against its size limit, before anything is changed.
+/// Returns their total size in bytes.
 fn check_batch(batch: &[Change]) -> Result<u64, EngineError> {
     let mut user_bytes = 0;
     for change in batch {
@@ -434,7 +455,7 @@ fn check_batch(batch: &[Change]) -> Result<u64, EngineError> {
     Ok(user_bytes)
 }
 
-/// Checks a key and the length of its value. Returns their bytes.
+/// Checks the sizes of a key and its value. Returns their total size in bytes.
 fn check_row(key: &[u8], value_bytes: usize) -> Result<u64, EngineError> {
     if key.len() > KEY_BYTES_MAX {
         return Err(EngineError::KeyTooLong(key.len()));
@@ -445,13 +466,14 @@ fn check_row(key: &[u8], value_bytes: usize) -> Result<u64, EngineError> {
     Ok((key.len() + value_bytes) as u64)
 }
 
-/// Bytes of the keys and values of rows.
+/// Returns the total size in bytes of the rows' keys and values.
 fn bytes_of(rows: &[Row]) -> u64 {
     let bytes = rows.iter().map(|row| row.key.len() + row.value.len());
     bytes.sum::<usize>() as u64
 }
 
-/// Keys and values for people: what is not printable is escaped, and long ones are cut short with their length.
+/// Formats a key or value for display. Unprintable bytes are escaped, and long input is truncated
+/// and shown with its length.
 fn text(bytes: &[u8]) -> String {
     const SHOWN_BYTES_MAX: usize = 64;
     match bytes.get(..SHOWN_BYTES_MAX) {

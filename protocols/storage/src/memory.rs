@@ -1,15 +1,16 @@
-//! The in-memory engine: an ordered map that is cheap to copy, and nothing on the disk.
+//! The in-memory engine, an ordered map that is cheap to copy and stores nothing on disk.
 //!
-//! It is what the other engines are measured against, and what protocols run on when storage is not what a scenario is
-//! about. Nothing it holds survives a crash: a replica that uses it must get its content back from elsewhere, such as
-//! the replicated log.
+//! This engine is the baseline for the others, and protocols use it in scenarios that are not about
+//! storage. None of its data survives a crash, so a replica that uses it must recover its contents
+//! from elsewhere, such as the replicated log.
 //!
 //! # Copy on write
 //!
-//! A fork of the world clones every node, and a session keeps some twenty checkpoints of it, so a clone must not copy
-//! ten thousand keys. The map is a B+tree whose nodes are shared until one side writes ([`imbl::OrdMap`]): a clone or a
-//! snapshot copies one pointer, and a write after it copies the nodes on the way to its leaf. Nothing the engine does
-//! can be seen to depend on who shares what.
+//! Forking the world clones every node, and a session keeps about twenty checkpoints of the world,
+//! so a clone must not have to copy ten thousand keys. The map is a B+tree whose nodes are shared
+//! until one of the copies writes ([`imbl::OrdMap`]). A clone or a snapshot copies one pointer, and
+//! a later write copies the nodes on the path to its leaf. Sharing never affects the engine's
+//! observable behaviour.
 //!
 //! ```text
 //!   engine ──► root ──────────► inner ─► leaves            after a put in the fork:
@@ -17,16 +18,19 @@
 //!   snapshot ───┘     fork ─► root' ─► inner' ─► leaf'     and shares all the rest
 //! ```
 //!
-//! Each key carries its first eight bytes as a number. Most comparisons end there, without a look at the heap: on keys
-//! of 16 bytes that makes the tree as fast as the standard library's, which can't be shared.
+//! Each key caches its first eight bytes as an integer, so most comparisons do not touch the heap.
+//! With 16-byte keys, this makes the tree as fast as the standard library's, which does not support
+//! sharing.
 //!
 //! # Invariants
 //!
 //! - A snapshot is a clone of the map and never changes.
-//! - A key's head is its first eight bytes, padded with zeros, as a big-endian number; so heads never contradict the
-//!   order of keys, and keys of equal heads are ordered by their bytes.
+//! - A key's head is its first eight bytes, padded with zeros and read as a big-endian integer. The
+//!   order of heads is therefore consistent with the order of keys, and keys with equal heads are
+//!   ordered by their bytes.
 //!
-//! What real systems do and this does not: bound their memory (Redis evicts), keep a log or images on disk.
+//! Unlike real systems, this engine does not limit its memory use (Redis evicts keys) or keep a log
+//! or snapshots on disk.
 
 use std::ops::Bound;
 
@@ -41,7 +45,7 @@ use super::{
     ScanDirection, SnapshotId, Structure, check_batch, check_row, range_bounds, text,
 };
 
-/// The in-memory engine. See the [module](self).
+/// The in-memory engine. See the [module](self) documentation.
 #[derive(Clone, Default)]
 pub struct MemoryEngine {
     map: OrdMap<Key, Bytes>,
@@ -51,7 +55,7 @@ pub struct MemoryEngine {
 }
 
 impl MemoryEngine {
-    /// An empty engine.
+    /// Creates an empty engine.
     pub fn new() -> Self {
         Self::default()
     }
@@ -116,7 +120,7 @@ impl Engine for MemoryEngine {
         })
     }
 
-    /// Returns how many changes were ever made: there is no log to have a position in.
+    /// Returns the total number of changes made so far, since there is no log position to return.
     fn write(&mut self, _: &mut dyn Disk, batch: &[Change]) -> Result<Lsn, EngineError> {
         self.user_bytes += check_batch(batch)?;
         for change in batch {
@@ -134,7 +138,7 @@ impl Engine for MemoryEngine {
         Ok(Lsn(self.changes))
     }
 
-    /// As [`Engine::write`] does it, without a copy of what is given.
+    /// Behaves like [`Engine::write`], but does not clone the key or the value.
     fn put(&mut self, _: &mut dyn Disk, key: Bytes, value: Bytes) -> Result<Lsn, EngineError> {
         self.user_bytes += check_row(&key, value.len())?;
         self.map.insert(Key::new(key), value);
@@ -163,7 +167,7 @@ impl Engine for MemoryEngine {
         self.snapshots.release(snapshot);
     }
 
-    /// There is no work but what is asked for.
+    /// This engine has no background work.
     fn maintain(&mut self, _: &mut dyn Disk, _: u64) -> Result<Progress, EngineError> {
         Ok(Progress::IDLE)
     }
@@ -217,7 +221,7 @@ impl Engine for MemoryEngine {
     }
 }
 
-/// Pushes at most `limit` of `rows` to `out`; the key of the first that is left out.
+/// Appends at most `limit` rows to `out`, and returns the key of the first omitted row.
 fn take_rows<'a>(
     mut rows: impl Iterator<Item = (&'a Key, &'a Bytes)>,
     limit: usize,

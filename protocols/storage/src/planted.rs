@@ -1,114 +1,132 @@
-//! Bugs planted on purpose, to prove that the tests which should find them do.
+//! Deliberately planted bugs, which prove that the tests can detect them.
 //!
-//! One is switched on by [`EngineOptions::planted`](super::EngineOptions), which only tests set: no scenario file and no
-//! command can ask for it. Each is looked at where it matters and nowhere hot. `tests/tests/storage_planted.rs` says which test
-//! catches which, and fails for an entry of the [`CATALOG`](Planted::CATALOG) that none catches. The two B-trees' tests of their
-//! own, with rows of every size, are held to theirs once more in `storage/tests/trees/planted.rs`.
+//! A bug is enabled by [`EngineOptions::planted`](super::EngineOptions), which only tests set. No
+//! scenario file or command can enable one. Each bug's flag is checked only where it matters, and
+//! never on a hot path. `tests/tests/storage_planted.rs` lists which test catches each bug, and
+//! fails if an entry in the [`CATALOG`](Planted::CATALOG) is not caught.
+//! `storage/tests/trees/planted.rs` also checks that the two B-trees' own tests, which use rows of
+//! every size, catch their bugs.
 
-/// What is wrong with an engine.
+/// A bug planted in an engine.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Planted {
-    /// Nothing.
+    /// No bug.
     #[default]
     Nothing,
-    /// Frames and records are taken as whole without a look at their checksum.
+    /// Frames and records are accepted without verifying their checksums.
     IgnoresChecksums,
-    /// What a sync was asked for is said to be durable, and nothing was synced.
+    /// A sync reports data as durable without syncing anything.
     AcknowledgesBeforeSync,
-    /// When a sync that was begun is done, what was written since is said to be durable too.
+    /// When an asynchronous sync completes, data written after it started is also reported as
+    /// durable.
     AcknowledgesTooMuch,
-    /// Names of files are not synced before anything hangs on them.
+    /// File names are not synced before other data depends on them.
     SkipsDirectorySync,
-    /// Frames say that everything before them is durable, whether it is or not.
+    /// Each frame records all preceding data as durable, even if that data has not been synced.
     MarksTooMuch,
-    /// After a failed sync everything goes on, and the next sync that succeeds is believed.
+    /// The engine continues after a failed sync, and trusts the next sync that succeeds.
     SwallowsFailedSyncs,
-    /// What an append has written before it failed is left lying.
+    /// The partial data from a failed append is left in the file.
     LeavesTornAppends,
-    /// Append-only log: each change of a batch gets a frame of its own.
+    /// Append-only log: each change in a batch is written in a separate frame.
     LogSplitsBatches,
-    /// Append-only log: a read at a snapshot is a read of now.
+    /// Append-only log: a read at a snapshot returns the current data.
     LogReadsPastSnapshots,
-    /// Append-only log: what a slice holds is appended, though it was before.
+    /// Append-only log: the contents of a slice are appended even if they have already been
+    /// applied.
     LogAppliesTwice,
-    /// Hash-indexed log: a full segment is not synced before the next one is begun.
+    /// Hash-indexed log: a full segment is not synced before the next one is started.
     HashRollsWithoutSync,
-    /// Hash-indexed log: a merge drops what a newer write has replaced, and does not sync that write first.
+    /// Hash-indexed log: a merge drops a record that a newer write has replaced, without syncing
+    /// that write first.
     HashMergesWithoutSync,
-    /// Hash-indexed log: a merged segment gets its name before it is durable.
+    /// Hash-indexed log: a merged segment is renamed into place before it is durable.
     HashRenamesBeforeSync,
-    /// Hash-indexed log: a merge drops tombstones while older segments hold values of their keys.
+    /// Hash-indexed log: a merge drops tombstones while older segments still hold values for their
+    /// keys.
     HashDropsTombstonesEarly,
-    /// Hash-indexed log: a merge points the directory to its copies though newer writes have come meanwhile.
+    /// Hash-indexed log: a merge updates the key directory to point to the merged records even if
+    /// newer writes have arrived in the meantime.
     HashRepointsBlindly,
-    /// Hash-indexed log: segments that a crashed merge has left are taken for newer than what was merged from them.
+    /// Hash-indexed log: input segments left behind by a crashed merge are treated as newer than
+    /// the merge's output.
     HashKeepsCovered,
-    /// Hash-indexed log: a hint is believed though it is about another segment that had the name.
+    /// Hash-indexed log: a hint file is trusted even if it describes an earlier segment with the
+    /// same name.
     HashTrustsStaleHints,
-    /// Hash-indexed log: files that a merge has replaced are closed though a snapshot needs them.
+    /// Hash-indexed log: files replaced by a merge are closed even if a snapshot still needs them.
     HashClosesUnderSnapshots,
-    /// LSM tree: a table is named in the manifest and was never synced.
+    /// LSM tree: a table is added to the manifest without having been synced.
     LsmTableNotSynced,
-    /// LSM tree: the manifest is written in place, not beside the old one.
+    /// LSM tree: the manifest is overwritten in place instead of being written to a new file.
     LsmManifestInPlace,
-    /// LSM tree: the log of a memtable is removed before the manifest names its table.
+    /// LSM tree: a memtable's log is removed before the manifest lists its table.
     LsmLogRemovedEarly,
-    /// LSM tree: the inputs of a compaction are removed before the manifest names what came of it.
+    /// LSM tree: the inputs of a compaction are removed before the manifest lists its outputs.
     LsmInputsRemovedEarly,
-    /// LSM tree: what a crash tore off one log does not cut off the next.
+    /// LSM tree: the next log is still replayed after a crash has torn the end of the previous log.
     LsmTrustsNextLog,
-    /// LSM tree: compaction drops tombstones while older versions lie below.
+    /// LSM tree: compaction drops tombstones while older versions remain in lower levels.
     LsmDropsTombstonesEarly,
-    /// LSM tree: compaction drops versions that only snapshots see.
+    /// LSM tree: compaction drops versions that only snapshots can see.
     LsmForgetsSnapshots,
-    /// LSM tree: a sync covers the newest log only.
+    /// LSM tree: a sync covers only the newest log.
     LsmSyncsNewestLogOnly,
-    /// LSM tree: range deletes in tables are not looked at by reads of one key.
+    /// LSM tree: point reads ignore range deletes in tables.
     LsmIgnoresRangeDeletes,
-    /// Page B-tree: a page is written to the file before the log that tells of its change is durable.
+    /// Page B-tree: a page is written to the file before the log record of its change is durable.
     TreeWritesPagesBeforeLog,
-    /// Page B-tree: a checkpoint does not make the first change of each page put its image into the log.
+    /// Page B-tree: the first change to a page after a checkpoint does not write the page's image
+    /// to the log.
     TreeOmitsImages,
-    /// Page B-tree: a checkpoint says that pages are in the file, and has not synced them.
+    /// Page B-tree: a checkpoint records pages as written without syncing them.
     TreeForgetsToSyncPages,
-    /// Page B-tree: a checkpoint removes the log before the meta page says that it is not needed.
+    /// Page B-tree: a checkpoint removes the log before the meta page records that the log is no
+    /// longer needed.
     TreeDropsLogEarly,
-    /// Page B-tree: an old segment of the log that a loss of power has brought back is taken for a log with a gap.
+    /// Page B-tree: an old log segment that reappears after a power loss is mistaken for a gap in
+    /// the log.
     TreeRefusesOldSegments,
-    /// Page B-tree: redo does not look at the LSN of pages. Where every page begins with its image, that changes nothing: not
-    /// in the catalog, and caught without images.
+    /// Page B-tree: redo ignores page LSNs. This is harmless if every page is restored from a full
+    /// image first, so the bug is omitted from the catalog and is tested with page images disabled.
     TreeRedoIgnoresLsn,
-    /// Page B-tree: the pages that a batch frees are not put on the list.
+    /// Page B-tree: the pages that a batch frees are not added to the free list.
     TreeLeaksPages,
-    /// Page B-tree: a snapshot reads pages that were changed after it.
+    /// Page B-tree: a snapshot reads pages that were changed after it was taken.
     TreeSnapshotsReadNew,
-    /// Both trees: a separator is the last key of the left page, and not one above it.
+    /// Both trees: a separator equals the last key of the left page instead of being greater than
+    /// it.
     TreeSeparatorTooLow,
-    /// Both trees: a scan backwards passes over the last row of each page but the one it begins in.
+    /// Both trees: a backward scan skips the last row of every page except the page in which it
+    /// starts.
     TreeScanSkipsRows,
     /// Copy-on-write B-tree: the meta page is written before the pages it refers to are durable.
     CowWritesMetaBeforePages,
-    /// Copy-on-write B-tree: pages that the last commit has replaced are used again at once.
+    /// Copy-on-write B-tree: pages replaced by the last commit are reused immediately.
     CowReusesPagesEarly,
-    /// Copy-on-write B-tree: pages that a snapshot needs are used again.
+    /// Copy-on-write B-tree: pages are reused while a snapshot still needs them.
     CowReusesUnderSnapshots,
-    /// Copy-on-write B-tree: a commit writes the meta page that is in force, and not the other.
+    /// Copy-on-write B-tree: a commit overwrites the current meta page instead of the other one.
     CowOverwritesMeta,
-    /// Copy-on-write B-tree: pages of a commit that failed are used again while its meta page may be there.
+    /// Copy-on-write B-tree: the pages of a failed commit are reused even though its meta page may
+    /// have reached the disk.
     CowForgetsFailedMeta,
-    /// Copy-on-write B-tree: a commit leaves pages on the list of free ones that were used since the commit before.
+    /// Copy-on-write B-tree: a commit leaves pages on the free list although they have been used
+    /// since the previous commit.
     CowListsUsedPages,
-    /// Both trees: a page is taken though it is newer than the log, or than the tree.
+    /// Both trees: a page is accepted even if it is newer than the log or the tree.
     TreeTakesNewerPages,
-    /// Hash-indexed log: a merged segment is believed though the newer writes are gone that it was merged after.
+    /// Hash-indexed log: a merged segment is trusted even if the newer writes that the merge relied
+    /// on have been lost.
     HashBelievesMerged,
-    /// Hash-indexed log: a salvage reads segments in the order of their names, whatever they say of themselves.
+    /// Hash-indexed log: a salvage reads segments in file name order, ignoring the order recorded
+    /// in the segments themselves.
     HashSalvagesByName,
 }
 
 impl Planted {
-    /// All bugs, each with the engines that can have it, by name. An engine that has a bug of its own adds it here; one
-    /// that keeps its log in frames has those of frames too.
+    /// All bugs, each with the names of the engines that it can affect. Add engine-specific bugs
+    /// here. The framing bugs can also affect any engine that stores its log in frames.
     pub const CATALOG: &'static [(Self, &'static [&'static str])] = &[
         (
             Self::IgnoresChecksums,

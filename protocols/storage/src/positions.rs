@@ -1,4 +1,4 @@
-//! How far a log goes and how far it is durable, in an engine's own positions.
+//! Tracks the end of a log and its durable position, in the engine's own units.
 
 use std::collections::VecDeque;
 
@@ -6,21 +6,21 @@ use seedbed_sim::SyncTicket;
 
 use super::{EngineError, Lsn};
 
-/// Syncs under way whose extent is remembered. Of more than that the oldest are forgotten, which is safe: less is known
-/// to be durable than is.
+/// The maximum number of pending syncs to track. Beyond this limit, the oldest syncs are forgotten.
+/// That is safe, because it can only cause the durable position to be underestimated.
 const PENDING_SYNCS_MAX: usize = 256;
 
-/// Where a log ends, and what of it is durable.
+/// The end position and the durable position of a log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Positions {
     end: Lsn,
     durable: Lsn,
-    /// Syncs under way, oldest first, each with what it covers.
+    /// The pending syncs, oldest first, each with the position that it covers.
     pending: VecDeque<(SyncTicket, Lsn)>,
 }
 
 impl Positions {
-    /// A log that ends at `end`, all of it durable.
+    /// Creates the positions of a fully durable log that ends at `end`.
     pub(super) fn durable_to(end: Lsn) -> Self {
         Self {
             end,
@@ -37,10 +37,11 @@ impl Positions {
         self.durable
     }
 
-    /// Whether a log that begins at `oldest` can be read from `from` on.
+    /// Checks that a log that starts at `oldest` can be read from position `from`.
     ///
     /// # Errors
-    /// [`EngineError::LogGap`], [`EngineError::LogGone`].
+    /// Returns [`EngineError::LogGap`] if `from` is past the end, and [`EngineError::LogGone`] if
+    /// it is before `oldest`.
     pub(super) fn check_from(&self, from: Lsn, oldest: Lsn) -> Result<(), EngineError> {
         if from > self.end {
             let end = self.end;
@@ -52,28 +53,29 @@ impl Positions {
         Ok(())
     }
 
-    /// So many positions were written.
+    /// Advances the end of the log by `count` positions.
     pub(super) fn advance(&mut self, count: u64) {
         self.end.0 += count;
     }
 
-    /// So many positions were not written after all, and no sync of them was begun.
+    /// Moves the end of the log back by `count` positions because they were never written. No sync
+    /// must have been started for them.
     pub(super) fn take_back(&mut self, count: u64) {
         self.end.0 -= count;
     }
 
-    /// All that was written is durable.
+    /// Records that everything written so far is durable.
     pub(super) fn synced(&mut self) {
         self.durable = self.end;
         self.pending.clear();
     }
 
-    /// What comes before `lsn` is durable.
+    /// Records that everything before `lsn` is durable.
     pub(super) fn durable_at_least(&mut self, lsn: Lsn) {
         self.durable = self.durable.max(lsn);
     }
 
-    /// A sync of all that was written has begun.
+    /// Records the start of a sync that covers everything written so far.
     pub(super) fn sync_begun(&mut self, ticket: SyncTicket) {
         if self.pending.len() == PENDING_SYNCS_MAX {
             self.pending.pop_front();
@@ -81,7 +83,7 @@ impl Positions {
         self.pending.push_back((ticket, self.end));
     }
 
-    /// A sync is done. One that is not of this log changes nothing.
+    /// Records the completion of a sync. A ticket that does not belong to this log is ignored.
     pub(super) fn on_synced(&mut self, ticket: SyncTicket) {
         let covered = self.pending.iter().find(|(known, _)| *known == ticket);
         if let Some(&(_, covered)) = covered {

@@ -1,32 +1,37 @@
-//! Salvage: every row that can still be read of an engine's files, however damaged they are.
+//! Salvage, which recovers every readable row from an engine's files, however badly they are
+//! damaged.
 //!
-//! An engine refuses files in which something is not as it was written, since it can't know what hangs on it. A salvage asks another
-//! question: which rows stand in what is left? It reads the files of an engine, changes none of them, and hands on what it finds.
-//! Whoever called it writes that to a new store. So a salvage that goes wrong costs nothing, and can be done again.
+//! An engine refuses to open corrupt files, because it cannot know what depends on the corrupt
+//! data. Salvage instead looks for the rows that remain. It reads an engine's files without
+//! modifying them and passes the rows to its caller, which writes them to a new store. A failed
+//! salvage attempt is therefore harmless and can be repeated.
 //!
 //! ```text
-//!   damaged files ──► salvage ──► changes, the later wins ──► a new engine, in another directory
-//!                        └──────► losses: where nothing could be read, and which keys stood there
+//!   damaged files ──► salvage ──► changes, later ones win ──► a new engine, in another directory
+//!                        └──────► losses: the unreadable regions, and the keys that they held
 //! ```
 //!
-//! Each engine finds its rows by what has a checksum of its own, and needs nothing else where that is damaged:
+//! Each engine recovers rows from units of data that have their own checksum, without relying on
+//! other structures that may be damaged:
 //!
-//! | engine | what is read | without |
+//! | engine | data that is read | structures that are not required |
 //! |---|---|---|
-//! | `log` | every whole frame, in order | |
-//! | `hash` | every whole frame, and every whole record in what is left of others | hints, footers, segments that are gone |
-//! | `lsm` | tables block by block, and logs; of each key the greatest sequence number | the manifest, indexes, filters |
-//! | `btree`, `cow` | the tree from its root; where a page on the way is damaged, the leaves that were below it | meta pages, inner pages |
+//! | `log` | every intact frame, in order | |
+//! | `hash` | every intact frame, and every intact record in damaged frames | hints, footers, missing segments |
+//! | `lsm` | tables, block by block, and logs, keeping the highest sequence number of each key | the manifest, indexes, filters |
+//! | `btree`, `cow` | the tree from its root, and the leaves below any damaged page on the way | meta pages, inner pages |
 //!
 //! # Invariants
 //!
-//! - What is handed on was written once. What is damaged is never guessed.
-//! - Damage to one place costs what stood in that place: a frame, a block, a page, a value.
-//! - Where rows are whole, and what told old ones from new ones is lost, a row that was deleted can come back: a tombstone, the list of
-//!   free pages, a manifest. The losses name it.
+//! - Every recovered row was actually written at some point. Damaged data is never guessed.
+//! - Damage loses only the contents of the damaged frame, block, page or value.
+//! - A deleted row can reappear if it is intact but the information that marked it as obsolete is
+//!   lost, such as a tombstone, the free list or a manifest. The reported losses identify that
+//!   information.
 //!
-//! Real systems do so too: LevelDB's `RepairDB` reads tables without their manifest, `innodb_force_recovery` dumps a table past its
-//! damaged pages, and `pg_resetwal` begins again without a log.
+//! Real systems have similar tools. LevelDB's `RepairDB` reads tables without their manifest,
+//! `innodb_force_recovery` dumps a table while skipping damaged pages, and `pg_resetwal` restarts
+//! without a log.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -38,16 +43,16 @@ use seedbed_sim::{Disk, DiskError};
 use super::frame::{Piece, Remains};
 use super::{Change, EngineError, EngineKind, EngineOptions, btree, cow, hash, log, lsm, text};
 
-/// What could not be read.
+/// A region of a file that could not be read.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Loss {
-    /// The file.
+    /// The name of the file.
     pub file: String,
-    /// Where in it.
+    /// The offset of the region in the file.
     pub offset: u64,
-    /// How many bytes; zero for a file that is gone.
+    /// The length of the region in bytes, or zero if the file is missing.
     pub bytes: u64,
-    /// What is wrong, and what stood there as far as that is known.
+    /// A description of the damage and, if known, of the data that was lost.
     pub what: String,
 }
 
@@ -66,14 +71,15 @@ impl fmt::Display for Loss {
     }
 }
 
-/// What is done with each change that is found.
+/// The callback that receives each recovered change.
 pub type OnChange<'a> = dyn FnMut(Change) -> Result<(), EngineError> + 'a;
 
-/// Hands every row that can still be read of an engine's files to `on_change`, as changes to an empty engine of which the later
-/// wins. No file is changed. Returns what could not be read.
+/// Passes every readable row in an engine's files to `on_change`, and returns the regions that
+/// could not be read. The rows are reported as changes to an empty engine, in which later changes
+/// override earlier ones. No file is modified.
 ///
 /// # Errors
-/// Those of the disk, and those of `on_change`.
+/// Returns any error from the disk or from `on_change`.
 pub fn salvage(
     kind: EngineKind,
     disk: &mut dyn Disk,
@@ -99,7 +105,7 @@ pub fn salvage(
     Ok(salvage.losses)
 }
 
-/// The rows that such changes leave.
+/// Applies a salvaged change to `rows`.
 pub(super) fn apply(change: Change, rows: &mut BTreeMap<Bytes, Bytes>) {
     match change {
         Change::Put(key, value) => {
@@ -112,7 +118,7 @@ pub(super) fn apply(change: Change, rows: &mut BTreeMap<Bytes, Bytes>) {
     }
 }
 
-/// A salvage under way.
+/// A salvage operation in progress.
 pub(super) struct Salvage<'a> {
     pub(super) disk: &'a mut dyn Disk,
     pub(super) options: &'a EngineOptions,
@@ -121,7 +127,7 @@ pub(super) struct Salvage<'a> {
 }
 
 impl Salvage<'_> {
-    /// The name of a file of the engine.
+    /// Returns the full name of one of the engine's files.
     pub(super) fn name(&self, name: &str) -> String {
         format!("{}{name}", self.options.file_prefix)
     }
@@ -135,7 +141,7 @@ impl Salvage<'_> {
         });
     }
 
-    /// Opens a file of frames; `None`: it is gone, which is noted.
+    /// Opens a file of frames. If the file is missing, records the loss and returns `None`.
     pub(super) fn frames(&mut self, name: &str) -> Result<Option<Remains>, EngineError> {
         match Remains::open(self.disk, name, self.options.planted) {
             Err(EngineError::Disk(DiskError::NotFound(_))) => {
@@ -147,7 +153,7 @@ impl Salvage<'_> {
     }
 }
 
-/// What stood between two keys.
+/// Describes the rows between two keys, for a loss report.
 pub(super) fn between(from: Option<&[u8]>, to: Option<&[u8]>) -> String {
     match (from, to) {
         (None, None) => "rows".to_owned(),
@@ -157,7 +163,8 @@ pub(super) fn between(from: Option<&[u8]>, to: Option<&[u8]>) -> String {
     }
 }
 
-/// Hands the changes of every whole frame of a file on, where `on_payload` takes a payload apart.
+/// Passes the payload of every intact frame in a file to `on_payload`, which decodes it and reports
+/// its changes.
 pub(super) fn each_payload(
     salvage: &mut Salvage<'_>,
     name: &str,

@@ -1,59 +1,62 @@
-//! The settings of engines by name, as text from people has them: scenario files, and whoever else asks for them.
+//! The named settings of storage engines, as used in scenario files and other user input.
 //!
-//! A setting knows its bounds, where in [`EngineOptions`] it is, and what to say of it in one line. So a reader, a writer and
-//! a table in the documentation need no list of their own, and a new setting is one more line here. Bounds keep out what no
-//! engine can work with; within them some choices are bad ones, which is what there is to learn.
+//! Each setting declares its bounds, its location in [`EngineOptions`] and a one-line description.
+//! The code that reads, writes and documents settings therefore needs no lists of its own, and
+//! adding a setting takes a single entry here. The bounds exclude only values that no engine can
+//! work with. Poor choices are deliberately allowed, because they are instructive.
 
 use super::lsm::Compression;
 use super::lsm::policy::{Levelled, Policy, Tiered};
 use super::{Durability, EngineOptions};
 
-/// A setting of an engine.
+/// A named setting of a storage engine.
 #[derive(Clone, Copy, Debug)]
 pub struct Setting {
-    /// Its name, the unit last.
+    /// The setting's name, which ends with its unit.
     pub name: &'static str,
-    /// One line on it, without what it is by default.
+    /// A one-line description that does not mention the default.
     pub about: &'static str,
-    /// The setting that it goes with, and its value: `compaction`, `levelled`. `None`: it always has a meaning.
+    /// The name and required value of the setting that this one depends on, such as `compaction`
+    /// and `levelled`, or `None` if this setting always applies.
     pub goes_with: Option<(&'static str, &'static str)>,
-    /// What it can be, and where it is.
+    /// The setting's type and accessors.
     pub form: SettingForm,
 }
 
-/// What a setting can be.
+/// The type of a setting, with the functions that access its value.
 #[derive(Clone, Copy, Debug)]
 pub enum SettingForm {
-    /// A whole number.
+    /// An integer.
     Number {
-        /// The least.
+        /// The minimum value.
         min: u64,
-        /// The most.
+        /// The maximum value.
         max: u64,
-        /// What it is; `None` where it has no meaning, because of what it goes with.
+        /// Returns the current value, or `None` if this setting is disabled by the value of the
+        /// setting that it depends on.
         get: fn(&EngineOptions) -> Option<u64>,
-        /// Changes it to a number between the least and the most.
+        /// Sets the value, which must be between `min` and `max`.
         set: fn(&mut EngineOptions, u64),
     },
-    /// Yes or no.
+    /// A boolean.
     Flag {
-        /// What it is.
+        /// Returns the current value.
         get: fn(&EngineOptions) -> bool,
-        /// Changes it.
+        /// Sets the value.
         set: fn(&mut EngineOptions, bool),
     },
-    /// One of some words.
+    /// A choice from a fixed list of words.
     Word {
-        /// The words.
+        /// The allowed words.
         words: &'static [&'static str],
-        /// Which of them it is, by its place.
+        /// Returns the index of the selected word.
         get: fn(&EngineOptions) -> usize,
-        /// Changes it to the word in this place.
+        /// Selects the word at the given index.
         set: fn(&mut EngineOptions, usize),
     },
 }
 
-/// A number that is a field of the options.
+/// Declares an integer setting that is stored in a field of the options.
 macro_rules! number {
     ($name:literal, $about:literal, $range:expr, $($field:ident).+) => {
         Setting {
@@ -70,7 +73,8 @@ macro_rules! number {
     };
 }
 
-/// A number that is a field of one of the LSM tree's compaction policies.
+/// Declares an integer setting that is stored in a field of one of the LSM tree's compaction
+/// policies.
 macro_rules! of_policy {
     ($name:literal, $about:literal, $range:expr, $word:literal, $policy:ident, $field:ident) => {
         Setting {
@@ -123,13 +127,13 @@ fn place_of<T: PartialEq>(all: &[T], one: &T) -> usize {
     place.expect("all values are listed")
 }
 
-/// Of an engine in memory: none.
+/// The settings of the in-memory engine, which has none.
 pub(super) const NONE: &[Setting] = &[];
 
-/// Of the append-only log.
+/// The settings of the append-only log.
 pub(super) const LOG: &[Setting] = &[DURABILITY];
 
-/// Of the hash-indexed log.
+/// The settings of the hash-indexed log.
 pub(super) const HASH: &[Setting] = &[
     DURABILITY,
     number!(
@@ -146,7 +150,8 @@ pub(super) const HASH: &[Setting] = &[
     ),
 ];
 
-/// Of the LSM tree. What says the policy comes before what goes with one.
+/// The settings of the LSM tree. The setting that selects the compaction policy precedes those that
+/// depend on it.
 pub(super) const LSM: &[Setting] = &[
     DURABILITY,
     number!(
@@ -297,7 +302,7 @@ pub(super) const LSM: &[Setting] = &[
     ),
 ];
 
-/// Of the page B-tree.
+/// The settings of the page B-tree.
 pub(super) const BTREE: &[Setting] = &[
     DURABILITY,
     number!(
@@ -329,7 +334,8 @@ pub(super) const BTREE: &[Setting] = &[
     },
 ];
 
-/// Of the copy-on-write B-tree, whose syncs are commits whatever its durability.
+/// The settings of the copy-on-write B-tree. In this engine, every sync is a commit, regardless of
+/// the durability mode.
 pub(super) const COW: &[Setting] = &[number!(
     "pool_pages",
     "how many 4,096-byte pages are kept in memory",
@@ -344,7 +350,7 @@ mod tests {
     use super::super::{CATALOG, EngineKind};
     use super::*;
 
-    /// What a setting says now, as text.
+    /// Returns a setting's current value as text.
     fn said(setting: &Setting, options: &EngineOptions) -> String {
         match setting.form {
             SettingForm::Number { get, .. } => format!("{:?}", get(options)),
@@ -353,7 +359,7 @@ mod tests {
         }
     }
 
-    /// Each value at a bound that a setting can have.
+    /// Returns a copy of `options` for each boundary value of the setting.
     fn changed(setting: &Setting, options: &EngineOptions) -> Vec<EngineOptions> {
         let with = |change: &dyn Fn(&mut EngineOptions)| {
             let mut options = options.clone();

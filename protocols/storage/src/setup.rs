@@ -1,20 +1,21 @@
-//! How an owner of an engine uses it: which one, with what settings, and when its background work is done.
+//! The setup of a storage engine, which consists of its kind, its settings and the schedule of its
+//! background work.
 
 use super::{EngineKind, EngineOptions};
 
-/// An engine, and how its owner uses it.
+/// A storage engine's kind, options and maintenance schedule.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EngineSetup {
-    /// The engine.
+    /// The kind of engine.
     pub engine: EngineKind,
-    /// How it is opened.
+    /// The options with which the engine is opened.
     pub options: EngineOptions,
-    /// When its background work is done.
+    /// The schedule of the engine's background work.
     pub maintenance: Maintenance,
 }
 
 impl From<EngineKind> for EngineSetup {
-    /// The engine with everything as by default.
+    /// Returns the default setup for `engine`.
     fn from(engine: EngineKind) -> Self {
         Self {
             engine,
@@ -23,12 +24,13 @@ impl From<EngineKind> for EngineSetup {
     }
 }
 
-/// When a replica does the background work of its engine.
+/// The schedule on which a replica runs its engine's background work.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Maintenance {
-    /// Each time that so many entries were applied. `None`, the default: with each checkpoint of the replica.
+    /// The number of entries applied between slices of background work. The default, `None`, runs a
+    /// slice at each of the replica's checkpoints.
     pub every_entries: Option<u64>,
-    /// A slice reads and writes about so many bytes. Default: 256 KiB.
+    /// The approximate number of bytes that one slice reads and writes. Default: 256 KiB.
     pub slice_bytes: u64,
 }
 

@@ -1,8 +1,9 @@
-//! Log shipping: a part of one engine's log, to be applied to another engine of the same kind.
+//! Log shipping, in which part of one engine's log is applied to another engine of the same kind.
 //!
-//! A slice holds the engine's own bytes, so it is of use to an engine of the same form alone; an engine of another kind
-//! or version refuses it by name. (What follows from that for upgrades without a stop is *Designing Data-Intensive
-//! Applications*' case against shipping write-ahead logs, chapter 5.)
+//! A slice holds bytes in the engine's own format, so only an engine with the same format can use
+//! it. An engine of another kind or version rejects the slice with an error that names the format.
+//! This incompatibility prevents zero-downtime upgrades, which is the argument against shipping
+//! write-ahead logs in chapter 5 of *Designing Data-Intensive Applications*.
 //!
 //! ```text
 //!   origin  ── log_since(from) ──►  LogSlice { format, from, to, bytes, crc }  ── apply_log ──►  copy
@@ -11,32 +12,33 @@
 //!                                     └ overlapping                      only what is new is applied
 //! ```
 //!
-//! An engine that has applied another's log from the beginning has the same positions as it.
+//! An engine that has applied another engine's log from the beginning has the same log positions as
+//! that engine.
 
 use bytes::Bytes;
 
 use super::frame::FileKind;
 use super::{EngineError, Lsn};
 
-/// Consecutive batches of one engine's log.
+/// A sequence of consecutive batches from one engine's log.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct LogSlice {
-    /// The form of the bytes: the magic of the engine's log files.
+    /// The magic string of the engine's log files, which identifies the format.
     pub magic: [u8; 8],
-    /// The form's version.
+    /// The version of the format.
     pub version: u32,
-    /// Where it begins.
+    /// The log position at which the slice begins.
     pub from: Lsn,
-    /// Where it ends. The same as `from`: there is nothing new.
+    /// The log position at which the slice ends. It equals `from` if there is nothing new.
     pub to: Lsn,
-    /// The engine's own bytes.
+    /// The batches, in the engine's own format.
     pub bytes: Bytes,
-    /// CRC-32 (IEEE) of all of the above, numbers little-endian.
+    /// The CRC-32 (IEEE) of all the fields above, with numbers in little-endian order.
     pub crc: u32,
 }
 
 impl LogSlice {
-    /// A slice of an engine whose files are of this kind.
+    /// Creates a slice for an engine whose log files are of the given kind.
     pub fn new(kind: &FileKind, from: Lsn, to: Lsn, bytes: Bytes) -> Self {
         assert!(from <= to, "a slice from {from:?} to {to:?}");
         let mut slice = Self {
@@ -51,15 +53,17 @@ impl LogSlice {
         slice
     }
 
-    /// Whether there is nothing in it.
+    /// Returns whether the slice contains no batches.
     pub fn is_empty(&self) -> bool {
         self.from == self.to
     }
 
-    /// Checks that it is whole, of this kind, and leaves no gap behind `end`, the end of the log it is to be applied to.
+    /// Checks that the slice is intact, has the format `kind`, and leaves no gap after `end`, which
+    /// is the end of the target log.
     ///
     /// # Errors
-    /// [`EngineError::LogDamaged`], [`EngineError::LogForeign`], [`EngineError::LogGap`].
+    /// Returns [`EngineError::LogDamaged`], [`EngineError::LogForeign`] or [`EngineError::LogGap`],
+    /// respectively, if one of these checks fails.
     pub fn check(&self, kind: &FileKind, end: Lsn) -> Result<(), EngineError> {
         if self.crc != self.computed_crc() || self.from > self.to {
             return Err(EngineError::LogDamaged);
@@ -90,7 +94,8 @@ impl LogSlice {
     }
 }
 
-/// `the lsm format (version 1)`: a log format, named after the engine that writes it.
+/// Returns the name of a log format, based on the engine that writes it, such as
+/// `the lsm format (version 1)`.
 fn format_name(magic: [u8; 8], version: u32) -> String {
     let engine = match &magic {
         b"seedblog" => "log",
@@ -105,20 +110,20 @@ fn format_name(magic: [u8; 8], version: u32) -> String {
     format!("the {engine} format (version {version})")
 }
 
-/// Batches one after the other, each behind its length (u32, little-endian): the bytes of a slice of an engine whose log
-/// is made of payloads.
+/// A sequence of batches, each prefixed with its length (u32, little-endian). This is the content
+/// of a `LogSlice` for engines whose log consists of frame payloads.
 #[derive(Debug, Default)]
 pub(super) struct Payloads(Vec<u8>);
 
 impl Payloads {
     pub(super) fn push(&mut self, payload: &[u8]) {
-        // A payload is bounded by what fits in a frame.
+        // A payload fits in a frame, so its length fits in a `u32`.
         self.0
             .extend_from_slice(&(payload.len() as u32).to_le_bytes());
         self.0.extend_from_slice(payload);
     }
 
-    /// Whether so many more bytes fit; the first payload always does.
+    /// Returns whether another payload fits within `max_bytes`. The first payload always fits.
     pub(super) fn has_room_for(&self, payload_bytes: usize, max_bytes: usize) -> bool {
         self.0.is_empty() || self.0.len() + 4 + payload_bytes <= max_bytes
     }
@@ -127,7 +132,7 @@ impl Payloads {
         self.0.into()
     }
 
-    /// Takes them apart again.
+    /// Returns an iterator over the payloads encoded in `bytes`.
     pub(super) fn iter(bytes: &[u8]) -> impl Iterator<Item = Result<&[u8], EngineError>> {
         let mut rest = bytes;
         std::iter::from_fn(move || {

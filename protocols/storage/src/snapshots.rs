@@ -1,11 +1,11 @@
-//! Which snapshots an engine has given out, and what each one stands for in it.
+//! The registry of the snapshots that an engine has issued, and the state that each one refers to.
 
 use std::collections::BTreeMap;
 
 use super::{EngineError, SnapshotId};
 
-/// The snapshots that are held, each with what the engine needs to read as of it: a length of its log, a version of
-/// its map. Numbers are never given out twice.
+/// The open snapshots, each with the data that the engine needs to read from it, such as a log
+/// length or a map version. Identifiers are never reused.
 #[derive(Clone, Debug)]
 pub(super) struct Snapshots<T> {
     held: BTreeMap<SnapshotId, T>,
@@ -22,7 +22,7 @@ impl<T> Default for Snapshots<T> {
 }
 
 impl<T> Snapshots<T> {
-    /// Gives out a snapshot that stands for `content`.
+    /// Issues a snapshot that refers to `content`.
     pub(super) fn take(&mut self, content: T) -> SnapshotId {
         self.taken += 1;
         let id = SnapshotId(self.taken);
@@ -30,27 +30,28 @@ impl<T> Snapshots<T> {
         id
     }
 
-    /// Takes a snapshot back. An unknown one is no error.
+    /// Releases a snapshot. Unknown identifiers are ignored.
     pub(super) fn release(&mut self, id: SnapshotId) {
         self.held.remove(&id);
     }
 
-    /// What a snapshot stands for.
+    /// Returns the data that a snapshot refers to.
     pub(super) fn get(&self, id: SnapshotId) -> Result<&T, EngineError> {
         self.held.get(&id).ok_or(EngineError::NoSnapshot(id))
     }
 
-    /// How many were ever taken: the number of the newest.
+    /// Returns the total number of snapshots ever taken, which is also the identifier of the
+    /// newest.
     pub(super) fn taken(&self) -> u64 {
         self.taken
     }
 
-    /// The oldest that is held.
+    /// Returns the oldest open snapshot.
     pub(super) fn oldest(&self) -> Option<SnapshotId> {
         self.held.keys().next().copied()
     }
 
-    /// What all snapshots that are held stand for, the oldest first.
+    /// Returns the data of all open snapshots, oldest first.
     pub(super) fn contents(&self) -> impl Iterator<Item = &T> {
         self.held.values()
     }

@@ -1,81 +1,87 @@
-//! How an engine has fared, in numbers.
+//! Storage engine statistics.
 
 use super::{Durability, Lsn};
 
-/// How an engine has fared since it was opened, and what it holds.
+/// Statistics on an engine's contents and on its activity since it was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct EngineStats {
-    /// When its writes become durable.
+    /// The mode that determines when writes become durable.
     pub durability: Durability,
-    /// The end of its log: what the last write returned.
+    /// The end of the engine's log, as returned by the last write.
     pub written: Lsn,
-    /// How far its log is known to be durable.
+    /// The position up to which the log is known to be durable.
     pub durable: Lsn,
-    /// Live keys, where the engine knows them without a scan.
+    /// The number of live keys, if the engine knows it without a scan.
     pub keys: Option<u64>,
-    /// Bytes of live keys and their values, where the engine knows them without a scan.
+    /// The total size in bytes of the live keys and their values, if the engine knows it without a
+    /// scan.
     pub live_bytes: Option<u64>,
-    /// Bytes of keys and values given to it by writes.
+    /// The total size in bytes of the keys and values passed to writes.
     pub user_bytes: u64,
-    /// Bytes it wrote to its files, for writes and for background work.
+    /// The number of bytes written to files, including those written by background work.
     pub written_bytes: u64,
-    /// Bytes its files hold.
+    /// The total size of the engine's files, in bytes.
     pub stored_bytes: u64,
-    /// Bytes it read from its files to answer reads.
+    /// The number of bytes read from files to serve reads.
     pub read_bytes: u64,
-    /// Bytes of keys and values that those reads came to.
+    /// The total size in bytes of the keys and values that reads returned.
     pub answered_bytes: u64,
-    /// Files.
+    /// The number of files.
     pub files: u64,
-    /// Bytes of memory that it takes besides buffers which are let go of after each call: indexes, caches, memtables. An
-    /// estimate by the sizes of what is held, without what the allocator adds. Zero where nothing is held.
+    /// The estimated memory use in bytes of indexes, caches and memtables, or zero if there are
+    /// none. It is based on the size of their contents, and excludes allocator overhead and buffers
+    /// that are freed after each call.
     pub memory_bytes: u64,
 }
 
-/// Turning points in the life of an engine since it was opened, as counts that cost nothing to ask for: who compares them
-/// before and after an event knows what happened in between. What an engine does not have stays zero.
+/// Counters of significant events in an engine since it was opened. They are cheap to read, so a
+/// caller can compare them before and after an event to see what happened. Counters that do not
+/// apply to an engine stay at zero.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Milestones {
-    /// Memtables that became tables.
+    /// The number of memtables flushed to tables.
     pub flushes: u64,
-    /// Bytes of those tables.
+    /// The total size of the flushed tables, in bytes.
     pub flushed_bytes: u64,
-    /// Merges of tables.
+    /// The number of table merges.
     pub merges: u64,
-    /// Bytes that they wrote.
+    /// The number of bytes written by merges.
     pub merged_bytes: u64,
-    /// Tables that changed their level as they were.
+    /// The number of tables moved to another level without being rewritten.
     pub moves: u64,
-    /// Writes that waited for background work.
+    /// The number of writes that waited for background work.
     pub stalls: u64,
-    /// Segments that were ever begun.
+    /// The total number of segments ever started.
     pub segments_begun: u64,
-    /// Segments that there are.
+    /// The current number of segments.
     pub segments: u64,
-    /// Checkpoints.
+    /// The number of checkpoints.
     pub checkpoints: u64,
-    /// The number of the meta page that says which root holds, where that is how writes become durable.
+    /// The sequence number of the meta page that identifies the current root. This applies to
+    /// engines that commit by writing a meta page.
     pub commits: u64,
-    /// Levels of a tree.
+    /// The number of levels in the tree.
     pub height: u64,
-    /// Pages of a tree whose pages are changed in place.
+    /// The number of pages in a tree that is updated in place.
     pub pages: u64,
 }
 
-/// Amplification: what the disk has to do for each byte that the user sees.
+/// Amplification factors, which measure the disk's work for each byte of user data.
 impl EngineStats {
-    /// Bytes written to files for each byte that was given; `None` before the first write.
+    /// Returns the bytes written to files per byte of user data written, or `None` before the first
+    /// write.
     pub fn write_amplification(&self) -> Option<f64> {
         ratio(self.written_bytes, Some(self.user_bytes))
     }
 
-    /// Bytes read from files for each byte that was answered; `None` before the first answer.
+    /// Returns the bytes read from files per byte returned to the user, or `None` before the first
+    /// result.
     pub fn read_amplification(&self) -> Option<f64> {
         ratio(self.read_bytes, Some(self.answered_bytes))
     }
 
-    /// Bytes in files for each byte of live keys and values; `None` where that is not known without a scan, or nothing
-    /// lives.
+    /// Returns the bytes stored in files per byte of live keys and values, or `None` if there is no
+    /// live data or its size is unknown without a scan.
     pub fn space_amplification(&self) -> Option<f64> {
         ratio(self.stored_bytes, self.live_bytes)
     }

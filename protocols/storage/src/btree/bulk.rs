@@ -1,8 +1,9 @@
-//! Bulk load: pages go straight to the file, and the log learns of the new root alone.
+//! Bulk loading, which writes pages directly to the file and logs only the new root.
 //!
-//! The pages are new ones past the end, written and synced before the frame that makes them the tree. A crash before leaves
-//! pages that nobody counts. The rows are not in the log, so that the log from before can't be shipped any more. Their LSN
-//! is 0: the first change of each puts its image into the log.
+//! The pages are appended to the file and synced before the log frame that installs them as the
+//! tree is written. A crash before that frame leaves only unreferenced pages. The rows are not in
+//! the log, so the earlier log can no longer be shipped. The loaded pages have LSN 0, so the first
+//! change to each page logs a full image.
 
 use seedbed_sim::Disk;
 
@@ -10,7 +11,7 @@ use super::store::Store;
 use crate::pages::{WritePages, bulk};
 use crate::{EngineError, Row};
 
-/// Fills an empty tree with rows in ascending order. Returns their bytes.
+/// Fills an empty tree with rows in ascending order, and returns their total size in bytes.
 pub(super) fn load(
     store: &mut Store,
     disk: &mut dyn Disk,

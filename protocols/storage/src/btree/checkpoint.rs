@@ -1,12 +1,12 @@
-//! Checkpoints: so that redo need not begin at the beginning of time.
+//! Checkpoints, which limit how much of the log redo must replay.
 //!
-//! A checkpoint is *fuzzy*: writes go on between its slices.
+//! A checkpoint is *fuzzy*: it runs in slices, and writes continue between them.
 //!
 //! ```text
-//!   begin     the log is made durable and a new segment begun: S batches come before it.
-//!             From here on the first change of a page puts its image into the log.
-//!   slices    the pages that were dirty at S are written, each as it is now; what changes them later is in the log after S
-//!   end       the file is synced · the meta page says "redo from S" · it is synced · old segments are removed
+//!   begin     the log is synced and a new segment is started, after S batches.
+//!             From now on, the first change to a page logs its image.
+//!   slices    the pages that were dirty at S are written in their current state; later changes are in the log after S
+//!   end       the file is synced · the meta page records "redo from S" · it is synced · old segments are removed
 //! ```
 
 use seedbed_sim::Disk;
@@ -16,22 +16,23 @@ use super::store::Store;
 use crate::pages::{PAGE_BYTES, PageNo, PageRef, ReadPages, meta};
 use crate::{EngineError, Planted, Progress};
 
-/// The log of a longer file may grow to the length of the file.
+/// The file size above which the log may grow to the size of the file before a checkpoint is due.
 const SMALL_FILE_BYTES: u64 = 16 * 1024 * 1024;
 
-/// A checkpoint under way.
+/// A checkpoint in progress.
 #[derive(Clone, Debug)]
 pub(super) struct Checkpoint {
-    /// Batches before it.
+    /// The number of batches that precede the checkpoint.
     start: u64,
-    /// As it was then.
+    /// The tree header at the start of the checkpoint.
     header: Header,
-    /// Pages that were dirty then and may not have been written since; the last is next.
+    /// The pages that were dirty at the start and may not have been written since. The last page in
+    /// the list is written next.
     todo: Vec<PageNo>,
 }
 
 impl Checkpoint {
-    /// Begins one.
+    /// Begins a checkpoint.
     pub(super) fn begin(store: &mut Store, disk: &mut dyn Disk) -> Result<Self, EngineError> {
         let options = store.options.clone();
         let rotated = store.log.rotate(disk, &options);
@@ -49,12 +50,12 @@ impl Checkpoint {
         })
     }
 
-    /// Pages still to be written.
+    /// Returns the number of pages that remain to be written.
     pub(super) fn pages_left(&self) -> usize {
         self.todo.len()
     }
 
-    /// Writes about so many bytes of pages.
+    /// Writes approximately `budget_bytes` of pages.
     pub(super) fn slice(
         &mut self,
         store: &mut Store,
@@ -77,7 +78,7 @@ impl Checkpoint {
         Ok((pages.len() * PAGE_BYTES) as u64)
     }
 
-    /// Ends it: all pages are written.
+    /// Completes the checkpoint. All of its pages must have been written.
     pub(super) fn end(self, store: &mut Store, disk: &mut dyn Disk) -> Result<(), EngineError> {
         assert!(
             self.todo.is_empty(),
@@ -125,16 +126,17 @@ impl Store {
     }
 }
 
-/// The checkpoints of an engine.
+/// The checkpoint state of an engine.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Checkpoints {
     pub(super) under_way: Option<Checkpoint>,
-    /// Checkpoints that have ended.
+    /// The number of completed checkpoints.
     pub(super) count: u64,
 }
 
 impl Checkpoints {
-    /// Bytes of log after which one is due: as long as the file, so that the images of its pages are not all there is.
+    /// Returns the number of log bytes after which a checkpoint is due. The limit grows with the
+    /// file, so that page images do not make up the whole log.
     fn due_after_bytes(store: &Store) -> u64 {
         let settings = store.settings();
         let file_bytes = store.file_bytes();
@@ -145,12 +147,12 @@ impl Checkpoints {
         settings.checkpoint_log_bytes.max(for_file)
     }
 
-    /// Whether one should be begun.
+    /// Returns whether a checkpoint is due.
     fn is_due(store: &Store) -> bool {
         store.log.bytes_since(store.checkpoint_start) >= Self::due_after_bytes(store)
     }
 
-    /// A slice of what is due.
+    /// Performs one slice of a checkpoint that is in progress or due.
     pub(super) fn maintain(
         &mut self,
         store: &mut Store,
@@ -188,7 +190,7 @@ impl Checkpoints {
         Ok(())
     }
 
-    /// Brings the one that is under way to its end, or does a whole one.
+    /// Finishes the checkpoint in progress, or performs a complete checkpoint if there is none.
     pub(super) fn run(
         &mut self,
         store: &mut Store,
@@ -206,7 +208,7 @@ impl Checkpoints {
         Ok(())
     }
 
-    /// Does what can't wait: the log is much longer than it should be, and nobody calls for maintenance.
+    /// Forces a checkpoint if the log has grown far too long because maintenance is not being run.
     pub(super) fn keep_up(
         &mut self,
         store: &mut Store,

@@ -1,7 +1,8 @@
-//! A new file of the tree, where many pages of the old one are free.
+//! Compaction, which rewrites the tree to a new file when many pages of the old file are free.
 //!
-//! It is written when a checkpoint has just ended: then the log holds nothing that the pages lack, and the new file goes on with it. A crash
-//! leaves one file or the other, and both are whole.
+//! The new file is written immediately after a checkpoint. The pages then include everything in the
+//! log, so the new file can continue with the same log. A crash leaves either the old file or the
+//! new one, and both are complete.
 
 use seedbed_sim::Disk;
 
@@ -14,7 +15,8 @@ use crate::pages::pool::Pool;
 use crate::pages::{bulk, is_worth_writing_anew};
 
 impl Store {
-    /// Writes the tree anew, if that is worth it. Nobody holds a snapshot, and every page is in the file.
+    /// Rewrites the tree if that is worthwhile. No snapshots may be open, and every page must
+    /// already be in the file.
     pub(super) fn compact(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let header = self.header;
         if !is_worth_writing_anew(header.free_count, header.page_count) {
@@ -40,7 +42,7 @@ impl Store {
         Ok(())
     }
 
-    /// Writes all of a new file, durably. Returns its newer meta page.
+    /// Writes and syncs a complete new file, and returns the newer of its meta pages.
     fn write_anew(
         &mut self,
         disk: &mut dyn Disk,

@@ -1,4 +1,5 @@
-//! Seeing inside: verification of every invariant, the files as text, and the shape of the tree for panels.
+//! Inspection of a page B-tree. This module verifies all invariants, dumps the files as text, and
+//! describes the tree's shape for display in panels.
 
 use seedbed_sim::Disk;
 
@@ -13,7 +14,7 @@ use crate::pages::meta::{self, META_PAGES};
 use crate::pages::{Kind, PAGE_BYTES, PageNo, PageRef, ReadPages};
 use crate::{Engine, EngineError, Inspection};
 
-/// Reads every page and every frame, and checks it all. Returns what the tree is made of.
+/// Reads and verifies every page and every frame, and returns statistics on the tree's structure.
 pub(super) fn verify(store: &mut Store, disk: &mut dyn Disk) -> Result<Census, EngineError> {
     let (number, is_torn) = (store.meta.number, store.is_other_meta_torn);
     meta::verify(disk, &mut store.file, &TREE_KIND, number, is_torn)?;
@@ -52,7 +53,8 @@ pub(super) fn verify(store: &mut Store, disk: &mut dyn Disk) -> Result<Census, E
     Ok(census)
 }
 
-/// Meets the pages of the list of free pages, and those that are listed. Returns how many.
+/// Marks the free-list pages and the pages that they list as visited, and returns their total
+/// number.
 fn free_list(store: &mut Store, disk: &mut dyn Disk, met: &mut Met) -> Result<u32, EngineError> {
     let (mut no, mut count) = (store.header.free_head, 0);
     while no.is_some() {
@@ -81,7 +83,7 @@ fn check_payload(payload: &[u8]) -> Result<(), String> {
     records(bytes, changes).try_for_each(|record| record.map(|_| ()))
 }
 
-/// The files as text.
+/// Dumps the engine's files as text.
 pub(super) fn dump(
     store: &mut Store,
     disk: &mut dyn Disk,
@@ -108,7 +110,8 @@ pub(super) fn dump(
             dump_page(&page, line);
         }
     }
-    // All pages are read for it, so that it comes last: who wants to see the beginning does not wait.
+    // Collecting the statistics reads every page, so it is done last to avoid delaying the start of
+    // the output.
     let census = check(store, disk, header.root, &mut Met::new(header.page_count))?;
     line(&census.to_string());
     let mut last = String::new();
@@ -183,7 +186,7 @@ fn dump_payload(offset: u64, payload: &[u8], line: &mut dyn FnMut(&str)) -> Resu
     Ok(())
 }
 
-/// The engine for panels.
+/// Describes the engine for display in panels.
 pub(super) fn inspect(engine: &BTreeEngine) -> Inspection {
     let store = &engine.store;
     let header = &store.header;

@@ -1,32 +1,34 @@
-//! What stands in the meta pages, and in every frame of the log: where the tree and the list of free pages begin.
+//! The tree header, which locates the root and the free list. It is stored in the meta pages and in
+//! every log frame.
 
 use crate::frame::FileKind;
 use crate::pages::{PageNo, Root};
 
-/// What the header of the file of pages says.
+/// The header fields that identify the page file.
 pub const TREE_KIND: FileKind = FileKind {
     magic: *b"seedbtre",
     version: 1,
     name: "a page B-tree",
 };
 
-/// Bytes of a header.
+/// The size of an encoded tree header, in bytes.
 pub(super) const HEADER_BYTES: usize = 48;
 
-/// The state of the tree besides its pages.
+/// The state of the tree, apart from its pages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Header {
     pub(super) root: Root,
-    /// Pages of the file, meta pages included.
+    /// The number of pages in the file, including the meta pages.
     pub(super) page_count: u32,
-    /// The first page of the list of free pages.
+    /// The first page of the free list.
     pub(super) free_head: PageNo,
-    /// Free pages: those listed, and those that hold the list.
+    /// The number of free pages, including the pages that hold the free list.
     pub(super) free_count: u32,
     pub(super) keys: u64,
-    /// Bytes of keys and values.
+    /// The total size of the keys and values, in bytes.
     pub(super) live_bytes: u64,
-    /// Batches before the oldest that can be shipped: a bulk load leaves no changes in the log.
+    /// The number of batches that precede the oldest batch that can be shipped. A bulk load
+    /// advances this number, because the loaded rows are not in the log.
     pub(super) shippable: u64,
 }
 
@@ -64,18 +66,18 @@ impl Header {
     }
 }
 
-/// What a checkpoint leaves in a meta page.
+/// The contents of a meta page, as written by a checkpoint.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Meta {
     pub(super) number: u64,
-    /// Batches whose pages are all in the file: redo begins behind them.
+    /// The number of batches whose pages are all in the file. Redo starts after these batches.
     pub(super) redo: u64,
-    /// As it was after the batch `redo`.
+    /// The tree header after the batch `redo`.
     pub(super) header: Header,
 }
 
 impl Meta {
-    /// The engine's own bytes of the meta page.
+    /// Encodes the engine-specific part of the meta page.
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut own = self.redo.to_le_bytes().to_vec();
         own.extend_from_slice(&self.header.encode());

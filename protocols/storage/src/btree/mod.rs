@@ -1,12 +1,14 @@
-//! The page B-tree: pages that are changed in place, and a redo log that mends them.
+//! The page B-tree, which updates pages in place and uses a redo log to repair them after a crash.
 //!
-//! It is the engine of most relational databases (InnoDB, SQL Server, PostgreSQL's indexes). A row has one place; a write
-//! goes there, and finding it again costs one page of each level. What makes that hard is the crash: a page is changed
-//! where it stands, so that a write cut in two leaves neither the old page nor the new one, and a split changes several
-//! pages that must all reach the disk or none. The answer is a *write-ahead log*: what is done to pages is in the log
-//! first, and after a crash it is done again (Mohan et al., *ARIES*, 1992, of which this is the redo half: a batch that
-//! has not ended never reaches the file, so that there is nothing to undo). The tree itself, its pages and their bytes
-//! are in the chapter on [`pages`](super::pages), which the [copy-on-write B-tree](super::cow) shares.
+//! Most relational databases use this engine design (InnoDB, SQL Server, PostgreSQL's indexes).
+//! Each row has a single location, which a write updates and a lookup reaches by reading one page
+//! per level. The difficulty lies in surviving crashes. Pages are overwritten in place, so an
+//! interrupted write leaves neither the old page nor the new one, and a split changes several pages
+//! that must reach the disk atomically. The solution is a *write-ahead log*, in which page changes
+//! are recorded first so that they can be redone after a crash. This engine implements the redo
+//! half of *ARIES* (Mohan et al., 1992). An unfinished batch never reaches the file, so there is
+//! nothing to undo. The tree and its page format are shared with the [copy-on-write
+//! B-tree](super::cow) and are described in [`pages`](super::pages).
 //!
 //! ```text
 //!   write ──► pages in the pool change ──► one frame in the log ──► returns; durable after a sync of the log
@@ -15,15 +17,16 @@
 //!                          or a checkpoint        then
 //! ```
 //!
-//! # The files
+//! # Files
 //!
-//! | file | what |
+//! | file | contents |
 //! |---|---|
-//! | `PREFIXengine.btree` | pages of 4,096 bytes: two meta pages, then those of the tree, its chains and the list of free pages |
-//! | `PREFIXengine.redo-N` | a segment of the log, [framed](super::frame), N: batches before it, 16 hexadecimal digits |
+//! | `PREFIXengine.btree` | 4,096-byte pages: two meta pages, followed by the pages of the tree, its chains and the free list |
+//! | `PREFIXengine.redo-N` | a [framed](super::frame) log segment, where N is the number of preceding batches in 16 hexadecimal digits |
 //!
-//! A meta page has the header that the chapter on pages shows, magic `seedbtre`, version 1; behind its 32 bytes:
-//! batches that redo can pass over (u64) and the *header* of the tree, which each frame of the log carries too:
+//! A meta page starts with the 32-byte header described in `pages`, with the magic string
+//! `seedbtre` and version 1. This is followed by the number of batches that redo can skip (u64) and
+//! the tree *header*, which every log frame also contains:
 //!
 //! ```text
 //!   0..4    root page u32        8..12   pages of the file u32      24..32  keys u64
@@ -32,59 +35,69 @@
 //!                                16..20  free pages u32                     that can be shipped u64
 //! ```
 //!
-//! A page of the list of free pages holds up to 1,016 numbers of free pages (u32, from byte 32 on), `count` of them, and is
-//! free itself: the last number is given out first, and when there is none left, the page itself is. The records of the log
-//! are in `redo.rs`.
+//! A free-list page holds `count` page numbers (at most 1,016, each a u32, starting at byte 32),
+//! and itself counts as a free page. The last page listed is allocated first, and the list page
+//! itself is allocated once it is empty. The log records are described in `redo.rs`.
 //!
-//! # Torn pages, and full-page images
+//! # Torn pages and full-page images
 //!
-//! The disk writes sectors. A page of eight sectors may be half new after a crash, and a record that sets one cell can't
-//! mend it. So the first change of a page after a checkpoint has begun puts the **whole page** into the log (without its
-//! hole), as PostgreSQL's `full_page_writes` does; redo puts that in without a look at the file. (InnoDB writes each page
-//! twice instead: a double-write buffer.) [`BTreeOptions::full_page_images`] turns it off, to show what happens then: the
-//! page fails its checksum after a crash, and the engine refuses to open.
+//! The disk writes individual sectors, so a crash can leave a page of eight sectors only partly
+//! updated. A record that sets one cell cannot repair such a page. The first change to a page after
+//! a checkpoint begins therefore logs the **whole page** (except its unused space), as with
+//! PostgreSQL's `full_page_writes`, and redo installs that image without reading the file. InnoDB
+//! instead writes each page twice, using a double-write buffer. Images can be disabled with
+//! [`BTreeOptions::full_page_images`] to demonstrate the consequence: a torn page fails its
+//! checksum after a crash, and the engine refuses to open.
 //!
-//! Images are what a checkpoint costs besides the pages it writes. Random writes to a large tree change another page each, so
-//! that a checkpoint every 16 MiB of log has a log of nothing but images, and each page written once for every two or three
-//! changes. So the log may grow with the file: by the time a checkpoint is due, most pages have had their image and many
-//! changes after it. PostgreSQL's `max_wal_size` is a gigabyte for the same reason. What it costs is the time to open after a
-//! crash, and space.
+//! Page images are the second cost of a checkpoint, in addition to the pages that it writes. Each
+//! random write to a large tree changes a different page. With a checkpoint after every 16 MiB of
+//! log, the log would consist almost entirely of images, and a page would be written for every two
+//! or three changes. The log is therefore allowed to grow with the file, so that most pages have
+//! had many changes after their image by the time a checkpoint is due. PostgreSQL's `max_wal_size`
+//! is a gigabyte for the same reason. The price is disk space and a longer recovery after a crash.
 //!
 //! # Invariants
 //!
-//! - A page reaches the file only when the log is durable up to its LSN, the number of the last batch that changed it.
-//! - A page that a running batch has changed stays in the pool, pinned, until the batch is in the log.
-//! - The log reaches back to the start of the last checkpoint that has ended; every page that was changed since then has its
-//!   image in it before any other record. So redo can mend every page, and can be cut short and begun again: what is done
-//!   already is passed over by the LSN.
-//! - Order of durability: log · pages · meta page · only then are segments removed.
+//! - A page is written to the file only when the log is durable up to the page's LSN, which is the
+//!   number of the last batch that changed it.
+//! - A page changed by a running batch stays pinned in the pool until the batch is in the log.
+//! - The log reaches back to the start of the last completed checkpoint, and every page changed
+//!   since then has its image in the log before any of its other records. Redo can therefore repair
+//!   every page. It can also be interrupted and restarted, because it uses the LSN to skip
+//!   completed work.
+//! - The log becomes durable first, then the pages, then the meta page. Only then are segments
+//!   removed.
 //!
 //! # Snapshots
 //!
-//! A snapshot is the number of a batch. A batch that changes a page keeps the page as it was, in memory, if a snapshot
-//! could ask for it (`versions.rs`). Real systems keep undo records, from which older rows are made (InnoDB), or old rows
-//! in the pages themselves (PostgreSQL, which must clean them out).
+//! A snapshot is a batch number. When a batch changes a page that a snapshot could read, the old
+//! version of the page is kept in memory (see `versions.rs`). Real systems either keep undo records
+//! from which they reconstruct older rows (InnoDB), or keep old rows in the pages themselves and
+//! clean them out later (PostgreSQL).
 //!
-//! A salvage reads everything, and if anything is damaged makes a new tree of the rows that are left (`salvage.rs`).
+//! A salvage reads everything and, if it finds damage, builds a new tree from the remaining rows
+//! (see `salvage.rs`).
 //!
-//! What is not noticed: a page that the disk said it wrote and did not, so that an older one with its own good checksum
-//! stands there. Whoever wants to notice keeps a checksum of each page in its parent, as redb and ZFS do.
+//! The engine does not detect lost writes, in which the disk acknowledges a page write but keeps
+//! the older page with its valid checksum. Detecting them requires storing each page's checksum in
+//! its parent, as redb and ZFS do.
 //!
-//! # What it costs
+//! # Costs
 //!
 //! | operation | disk | memory |
 //! |---|---|---|
-//! | write | a frame of the log: the changes and some 20 bytes each, or the page at its first change after a checkpoint; later each page once a checkpoint | a copy of each page it changes |
-//! | get | a page of each level, those that are not in the pool | the pool |
-//! | scan | its leaves | rows of a leaf share its page, not copied |
+//! | write | one log frame with the changes plus about 20 bytes each, or a page image for the first change after a checkpoint; later, one write of each page per checkpoint | a copy of each changed page |
+//! | get | one page per level, unless it is in the pool | the pool |
+//! | scan | the leaves in the range | rows share their leaf's page instead of being copied |
 //! | open | the log since the last checkpoint | the pool |
-//! | space | pages two thirds full after random inserts, full after ascending ones and bulk loads | |
-//! | snapshot | nothing | each page that is changed while it is held, once for each snapshot |
+//! | space | pages are two thirds full after random inserts, and full after ascending inserts and bulk loads | |
+//! | snapshot | nothing | one copy per snapshot of each page changed while it is held |
 //!
-//! Without [maintenance](super::Engine::maintain) the log grows to twice the size at which a checkpoint is due; then a
-//! write does the whole checkpoint. [`compact`](super::Engine::compact) does one too, so that nothing is left of the log but
-//! what is kept for shipping, and writes the tree to a new file where many pages are free (`compact.rs`), as `VACUUM FULL` and
-//! `OPTIMIZE TABLE` do.
+//! Without [maintenance](super::Engine::maintain), the log grows to twice the size at which a
+//! checkpoint is due, and a write then performs the whole checkpoint.
+//! [`compact`](super::Engine::compact) also performs a checkpoint, which leaves only the part of
+//! the log that is kept for shipping. If many pages are free, it also rewrites the tree to a new
+//! file (see `compact.rs`), like `VACUUM FULL` and `OPTIMIZE TABLE`.
 
 mod bulk;
 mod checkpoint;
@@ -119,23 +132,24 @@ pub use self::header::TREE_KIND;
 pub(crate) use self::salvage::salvage;
 pub use self::segments::LOG_KIND;
 
-/// How a page B-tree goes about its work.
+/// The tuning options of a page B-tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct BTreeOptions {
-    /// The most pages of 4,096 bytes that are kept in memory, but for those that one batch changes.
+    /// The maximum number of 4,096-byte pages kept in memory. The pages changed by a single batch
+    /// can exceed this limit.
     pub pool_pages: usize,
-    /// Bytes of log after which a checkpoint is due, in a tree of at most 16 MiB. A longer file lets the log grow to its own
-    /// length.
+    /// The number of log bytes after which a checkpoint is due, for a tree of up to 16 MiB. For a
+    /// larger tree, the log can grow to the size of the tree's file.
     pub checkpoint_log_bytes: u64,
-    /// Bytes of log after which a checkpoint is due however long the file is, if they are more than
-    /// `checkpoint_log_bytes`.
+    /// The number of log bytes after which a checkpoint is due regardless of the file's size. It
+    /// applies only if it exceeds `checkpoint_log_bytes`.
     pub checkpoint_log_bytes_max: u64,
-    /// Bytes of log that redo does not need any more and that are kept for log shipping.
+    /// The number of log bytes that are kept for log shipping after redo no longer needs them.
     pub log_kept_bytes: u64,
-    /// Whether the first change of a page after a checkpoint puts its image into the log. Without, a torn page can't be
-    /// mended: for teaching.
+    /// Whether the first change to a page after a checkpoint logs an image of the page. Without
+    /// images, a torn page cannot be repaired, so disabling them is only for teaching.
     pub full_page_images: bool,
-    /// How full a bulk load makes its pages, in percent.
+    /// The percentage to which a bulk load fills pages.
     pub bulk_fill_percent: u8,
 }
 
@@ -152,15 +166,15 @@ impl Default for BTreeOptions {
     }
 }
 
-/// What a snapshot stands for.
+/// The state of the tree that a snapshot refers to.
 #[derive(Clone, Copy, Debug)]
 struct Frozen {
     root: Root,
-    /// The last batch that it sees.
+    /// The last batch that is visible in the snapshot.
     at: u64,
 }
 
-/// The page B-tree engine. See the [module](self).
+/// The page B-tree engine. See the [module](self) documentation.
 #[derive(Clone, Debug)]
 pub struct BTreeEngine {
     store: Store,
@@ -171,7 +185,8 @@ pub struct BTreeEngine {
 }
 
 impl BTreeEngine {
-    /// Opens the engine's files, or makes them, and recovers. All that was found is durable when this returns.
+    /// Opens or creates the engine's files and runs recovery. All recovered data is durable when
+    /// this function returns.
     pub fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
@@ -187,11 +202,13 @@ impl BTreeEngine {
         Ok((engine, recovery))
     }
 
-    /// Fills the empty engine with rows whose keys ascend: from the leaves up, each page written once and not logged.
-    /// Returns the log's end. All of it is durable once the log is synced, and all or nothing of it after a crash.
+    /// Fills an empty engine with rows in ascending key order, and returns the end of the log. The
+    /// tree is built from the leaves up, and each page is written once without being logged. The
+    /// load is atomic with respect to crashes, and is durable once the log is synced.
     ///
     /// # Errors
-    /// [`EngineError::BulkLoad`] if it is not empty, or keys do not ascend; nothing is changed then.
+    /// Returns [`EngineError::BulkLoad`] and leaves the engine unchanged if the engine is not empty
+    /// or the keys are not ascending.
     pub fn bulk_load(
         &mut self,
         disk: &mut dyn Disk,
@@ -202,7 +219,7 @@ impl BTreeEngine {
         self.written(disk)
     }
 
-    /// Does a whole checkpoint now, whether it is due or not.
+    /// Performs a complete checkpoint immediately, even if none is due.
     pub fn checkpoint(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.store.check_poison()?;
         if self.checkpoints.under_way.is_some() {
@@ -211,7 +228,7 @@ impl BTreeEngine {
         self.checkpoints.run(&mut self.store, disk)
     }
 
-    /// The root and the batch as of which to read.
+    /// Returns the root and the batch number at which to read.
     fn view(&self, at: Option<SnapshotId>) -> Result<(Root, Option<u64>), EngineError> {
         self.store.check_poison()?;
         match at {
@@ -223,7 +240,8 @@ impl BTreeEngine {
         }
     }
 
-    /// A batch is in the log.
+    /// Finishes a write whose batch has been logged, syncing the log if the durability mode
+    /// requires it.
     fn written(&mut self, disk: &mut dyn Disk) -> Result<Lsn, EngineError> {
         if self.store.options.durability == Durability::EachWrite {
             self.store.force_log(disk)?;
@@ -231,7 +249,7 @@ impl BTreeEngine {
         Ok(self.store.log.positions.end())
     }
 
-    /// Which snapshots are held has changed.
+    /// Updates the retained page versions after a snapshot has been taken or released.
     fn snapshots_changed(&mut self) {
         let held: Vec<u64> = self.snapshots.contents().map(|frozen| frozen.at).collect();
         self.store.newest_snapshot = held.last().copied();
@@ -239,7 +257,7 @@ impl BTreeEngine {
     }
 }
 
-/// Makes the changes of a batch in the pages.
+/// Applies a batch's changes to the pages.
 fn make_all(store: &mut Store, disk: &mut dyn Disk, changes: &[Change]) -> Result<(), EngineError> {
     for one in changes {
         let change = store.changes().len() as u32;
@@ -349,7 +367,8 @@ impl Engine for BTreeEngine {
         self.snapshots_changed();
     }
 
-    /// Checkpoints, when they are due: the pages that were dirty at the beginning, then the meta page.
+    /// Advances a checkpoint if one is due. A checkpoint writes the pages that were dirty when it
+    /// began, and then the meta page.
     fn maintain(
         &mut self,
         disk: &mut dyn Disk,
@@ -364,7 +383,7 @@ impl Engine for BTreeEngine {
         Self::checkpoint(self, disk)
     }
 
-    /// A checkpoint, whether it is due or not, so that the log is short; and a new file, where many pages are free.
+    /// Forces a checkpoint to shorten the log, and rewrites the file if many pages are free.
     fn compact(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {
         let moved = |store: &Store| {
             let pages = store.file.read_bytes + store.file.written_bytes;

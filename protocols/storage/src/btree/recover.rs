@@ -1,12 +1,14 @@
-//! Opening: making the files, or redo of what the log has and the pages may not.
+//! Opens a page B-tree, either by creating its files or by redoing the logged changes that its
+//! pages may lack.
 //!
 //! ```text
-//!   meta page: "redo from S" ──► frames of batches after S, in order ──► images put in, cells and differences done again
+//!   meta page: "redo from S" ──► frames of batches after S, in order ──► images installed, cells and differences redone
 //! ```
 //!
-//! Pages are put in or changed in the pool; those that must leave it are written to the file, as always. So a crash during
-//! recovery leaves what a crash at any other time leaves, and the next recovery begins at S again: a page that has got
-//! ahead is passed over by its LSN, one that was torn is put in anew from its image.
+//! Pages are installed or changed in the pool, and evicted pages are written to the file as usual.
+//! A crash during recovery is therefore no different from any other crash, and the next recovery
+//! starts at S again. It skips pages whose LSN shows that they are already up to date, and restores
+//! torn pages from their images.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, DiskError, OpenMode};
@@ -22,8 +24,8 @@ use crate::pages::meta::{self, META_PAGES};
 use crate::pages::{Kind, PAGE_BYTES, Page, PageNo, ReadPages, Root, chain};
 use crate::{EngineError, EngineOptions, Planted, Recovery, batch};
 
-/// Opens the engine's files, or makes them, and recovers. If it may salvage, it reads everything, and where something is
-/// damaged makes the tree anew from what is left.
+/// Opens or creates the engine's files and runs recovery. If salvage is enabled, this also verifies
+/// everything, and rebuilds the tree from the remaining data if it finds corruption.
 pub(super) fn open(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -41,7 +43,7 @@ pub(super) fn open(
     }
 }
 
-/// Opens files of which nothing is damaged but what a crash has torn.
+/// Opens files that have no damage other than writes torn by a crash.
 pub(super) fn open_sound(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -83,7 +85,7 @@ pub(super) fn open_sound(
     if log.positions.end().0 < meta.redo {
         return Err(gone("the redo log ends before the last checkpoint"));
     }
-    // The process may have died and left pages that only the operating system's memory holds.
+    // The process may have died and left pages that exist only in the operating system's cache.
     file.sync(disk)?;
     let mut store = Store::new(options, file, log, meta);
     store.is_other_meta_torn = !has_before;
@@ -92,7 +94,8 @@ pub(super) fn open_sound(
     Ok((store, recovery))
 }
 
-/// Makes the files of an empty tree. The log comes first: a tree without its log has lost it.
+/// Creates the files of an empty tree. The log is created first, so if a tree is ever found without
+/// a log, the log must have been lost.
 fn create(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -141,14 +144,14 @@ fn create(
     Ok((Store::new(options, file, log, meta), recovery))
 }
 
-/// Does again what the frames say.
+/// Redoes the changes in the given frames.
 fn redo(
     store: &mut Store,
     disk: &mut dyn Disk,
     frames: &[FrameAt],
     recovery: &mut Recovery,
 ) -> Result<(), EngineError> {
-    // The parts of the batch to come.
+    // This collects the parts of the next batch.
     let mut parts: Vec<(FrameAt, Bytes)> = Vec::new();
     for &at in frames {
         let bytes = store.log.read(disk, at)?;
@@ -156,7 +159,8 @@ fn redo(
         let malformed = |store: &Store, what: String| store.log.corrupt(at, &what);
         match Payload::read(&bytes).map_err(|what| malformed(store, what))? {
             Payload::Part { part, .. } => {
-                // A batch that did not come about has left its parts, and another has taken its number.
+                // A failed batch can leave part frames behind, and the next batch then reuses the
+                // failed batch's number.
                 if part == 0 {
                     parts.clear();
                 }
@@ -192,7 +196,7 @@ fn redo(
     Ok(())
 }
 
-/// Does the records of one frame again.
+/// Redoes the records of one frame.
 fn apply(
     store: &mut Store,
     disk: &mut dyn Disk,
@@ -232,8 +236,8 @@ fn apply(
                     continue;
                 }
                 redo_cell(page, &record).map_err(|what| store.log.corrupt(at, &what))?;
-                // A leaf gets its LSN when all cells of the batch are set, and stays in the pool until then: half a batch
-                // must not reach the file.
+                // A leaf gets its LSN only after all of the batch's cells are set. It stays pinned
+                // until then, because a partial batch must not reach the file.
                 store.pin(leaf, true);
                 leaves.push(leaf);
             }
@@ -246,7 +250,7 @@ fn apply(
     Ok(())
 }
 
-/// Sets or removes one cell again.
+/// Redoes the setting or removal of one cell.
 pub(super) fn redo_cell(page: &mut Page, record: &Record<'_>) -> Result<(), String> {
     let (slots, is_leaf) = (page.count(), page.kind() == Some(Kind::Leaf));
     let done = match record {

@@ -1,4 +1,4 @@
-//! What a batch did, as bytes: the payloads of the log's frames, and how they are done again.
+//! The encoding of batches in the redo log's frames, and the rules for redoing them.
 //!
 //! ```text
 //!   part    1u8 · number of the batch u64 · which part u16 · records
@@ -14,12 +14,14 @@
 //!   change  where in the changes the put begins
 //! ```
 //!
-//! A batch that would be too long for a frame puts images and differences into parts before it. It is the batch that counts:
-//! parts without one are what a crash has left of it.
+//! If a batch is too long for one frame, its page images and differences are written in part frames
+//! that precede the batch frame. Only the batch frame commits them, so any part frames without a
+//! batch frame are leftovers from a crash.
 //!
-//! Cells are set again from the changes, which are in the log anyway to be shipped, so that a put costs its key and value
-//! once and some twenty bytes. An image is put in whatever the file holds, torn or not. A cell or a difference is done only to
-//! a page whose LSN is older than the batch, so that redo can be done any number of times: it is idempotent.
+//! Cell updates are redone from the batch's changes, which are already logged for shipping, so a
+//! put costs only its key and value plus about twenty bytes. An image is installed regardless of
+//! what the file holds, even if the page is torn. A cell or difference record is applied only to a
+//! page whose LSN is older than the batch, which makes redo idempotent.
 
 use crate::batch::{self, ChangeView};
 use crate::pages::node::LeafCell;
@@ -41,18 +43,19 @@ const REPLACES: u8 = 1;
 const VALUE_CHAINED: u8 = 2;
 const OF_KEY: u8 = 4;
 
-/// Bytes of a batch's frame besides its changes and records.
+/// The size in bytes of a batch frame's payload, excluding its changes and records.
 pub(super) const BATCH_HEAD_BYTES: usize = 15 + TREE_HEADER_BYTES;
 
-/// Two differences closer than this are one.
+/// The minimum gap in bytes between two changed ranges of a page. Ranges that are closer together
+/// are merged.
 const GAP_MIN: usize = 8;
 
-/// What was done to the cells of leaves, in its order.
+/// An operation on a leaf's cell. A batch records these operations in order.
 #[derive(Clone, Debug)]
 pub(super) enum CellOp {
-    /// A change of the batch set a cell.
+    /// A cell was set by one of the batch's changes.
     Set {
-        /// Where in the changes it begins.
+        /// The offset of the change within the batch's encoded changes.
         change: u32,
         put: Put,
     },
@@ -62,14 +65,14 @@ pub(super) enum CellOp {
     },
 }
 
-/// Pushes a part's head to `out`.
+/// Appends the header of a part frame to `out`.
 pub(super) fn part_head(number: u64, part: u16, out: &mut Vec<u8>) {
     out.push(PART);
     out.extend_from_slice(&number.to_le_bytes());
     out.extend_from_slice(&part.to_le_bytes());
 }
 
-/// Pushes a batch's head and its changes to `out`.
+/// Appends the header of a batch frame and the batch's changes to `out`.
 pub(super) fn batch_head(
     number: u64,
     parts: u16,
@@ -85,8 +88,8 @@ pub(super) fn batch_head(
     out.extend_from_slice(changes);
 }
 
-/// Pushes the record of a cell that was set, where `is_in_place` says whether its leaf has no other record, and those of
-/// the chains it made.
+/// Appends the records for a cell that was set and for any page chains created for it.
+/// `is_in_place` indicates that the leaf's changes are logged only as cell records.
 pub(super) fn push_set(change: u32, put: &Put, is_in_place: bool, out: &mut Vec<u8>) {
     let chained = if put.value_chain.is_empty() {
         0
@@ -126,7 +129,7 @@ pub(super) fn push_remove(leaf: PageNo, slot: usize, out: &mut Vec<u8>) {
     out.extend_from_slice(&(slot as u16).to_le_bytes());
 }
 
-/// Pushes a page as it is now, without its hole.
+/// Appends an image of the page, omitting its unused space.
 pub(super) fn push_image(no: PageNo, page: &Page, out: &mut Vec<u8>) {
     let (lower, upper) = page.parts();
     out.push(IMAGE);
@@ -137,10 +140,10 @@ pub(super) fn push_image(no: PageNo, page: &Page, out: &mut Vec<u8>) {
     out.extend_from_slice(&page.bytes()[upper..]);
 }
 
-/// Pushes what is different in a page, or the whole of it where that is shorter.
+/// Appends the differences between two versions of a page, or a full image if that is shorter.
 ///
-/// The hole of `before` counts as different from anything: a page that comes from an image has zeros there, and not the
-/// leftovers that this one has.
+/// Bytes in the unused space of `before` always count as different, because a page restored from an
+/// image has zeros there instead of the original page's leftover bytes.
 pub(super) fn push_difference(no: PageNo, before: &Page, after: &Page, out: &mut Vec<u8>) {
     let ((lower, upper), (old_lower, old_upper)) = (after.parts(), before.parts());
     let mut ranges = Vec::new();
@@ -164,7 +167,7 @@ pub(super) fn push_difference(no: PageNo, before: &Page, after: &Page, out: &mut
 
 type Range = std::ops::Range<usize>;
 
-/// Adds a range behind those that are there, or to the last of them.
+/// Appends a range to `ranges`, merging it with the last range if they are close.
 fn add(range: Range, ranges: &mut Vec<Range>) {
     if range.is_empty() {
         return;
@@ -191,7 +194,7 @@ fn different(before: &Page, after: &Page, within: Range, ranges: &mut Vec<Range>
     }
 }
 
-/// A frame's payload, taken apart.
+/// A decoded frame payload.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Payload<'a> {
     Part {
@@ -236,7 +239,7 @@ impl<'a> Payload<'a> {
     }
 }
 
-/// One thing to do again.
+/// A decoded redo record.
 #[derive(Debug)]
 pub(super) enum Record<'a> {
     Set {
@@ -263,7 +266,7 @@ pub(super) enum Record<'a> {
     },
 }
 
-/// The records of a payload, in their order. After an error there is no more.
+/// Returns the records of a payload in order. The iterator ends after the first error.
 pub(super) fn records<'a>(
     records: &'a [u8],
     changes: &'a [u8],
@@ -394,7 +397,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// The key and value of the put that begins there.
+/// Returns the key and value of the put that starts at offset `at` in `changes`.
 fn put_at(changes: &[u8], at: u32) -> Result<(&[u8], &[u8]), String> {
     let from = changes
         .get(at as usize..)

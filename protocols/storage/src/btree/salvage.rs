@@ -1,13 +1,16 @@
-//! Salvage: the rows of every leaf as the log leaves it, and then what the log says of single rows.
+//! Salvage for the page B-tree. It recovers the rows of every leaf after redo, and then applies the
+//! row changes in the rest of the log.
 //!
 //! ```text
-//!   pages of the file ──► redo, as far as the log goes without a gap ──► walk ──► rows
-//!                                          behind a gap: the changes of each batch that is whole ──► rows
+//!   pages of the file ──► redo, up to the first gap in the log ──► walk ──► rows
+//!                                          after a gap: the changes of each intact batch ──► rows
 //! ```
 //!
-//! Redo is done as at every start, but to copies of the pages: the files stay as they are. Behind a gap in the log records speak of
-//! pages as they would have been, and are of no use; but each batch has its changes too, as its user made them. Where the tree begins is
-//! not known then, nor where the newest meta page is damaged: so all pages are looked at.
+//! Redo runs as it does at every start, but on copies of the pages, so the files are unchanged.
+//! After a gap in the log, the page records are useless because they refer to page states that
+//! cannot be reconstructed. However, each batch also contains the user's original changes. The root
+//! is unknown after a gap, or if the newest meta page is damaged, so in those cases all pages are
+//! scanned.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,19 +30,21 @@ use crate::pages::{Kind, Page, PageNo, PageRef, bulk, chain};
 use crate::salvage::{Salvage, apply};
 use crate::{EngineError, EngineOptions, Recovery, Row, batch};
 
-/// What the log says besides the pages that it has changed.
+/// The information recovered from the log, apart from its changes to pages.
 #[derive(Default)]
 struct Log {
-    /// As it was after the last batch that was done again; `None`: it is not known.
+    /// The tree header after the last batch that was redone, or `None` if it is unknown.
     header: Option<Header>,
-    /// The last batch that was done again, and the newest of which anything is left.
+    /// The last batch that was redone. The `newest` field holds the newest batch for which any data
+    /// survives.
     last: Option<u64>,
     newest: u64,
-    /// The changes of batches behind a gap, by number.
+    /// The changes of the batches that follow a gap, by batch number.
     behind: BTreeMap<u64, Bytes>,
 }
 
-/// Hands on every row that can be read. Returns the number of the newest batch of which anything is left.
+/// Reports every readable row, and returns the number of the newest batch for which any data
+/// survives.
 pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
     let name = salvage.name("engine.btree");
     let planted = salvage.options.planted;
@@ -89,7 +94,7 @@ pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
 }
 
 impl Log {
-    /// Reads a segment, and does again what follows without a gap.
+    /// Reads a segment, and redoes the batches that follow on without a gap.
     fn read(
         &mut self,
         salvage: &mut Salvage<'_>,
@@ -144,7 +149,7 @@ impl Log {
     }
 }
 
-/// Does the records of a frame again, to pages that can be read and are older.
+/// Redoes a frame's records on the pages that are readable and older than the batch.
 fn redo(
     pages: &mut Damaged,
     disk: &mut dyn Disk,
@@ -186,7 +191,8 @@ fn redo(
                     leaves.insert(*leaf, Page::clone(&there));
                 }
                 let page = leaves.get_mut(leaf).expect("it is there");
-                // What can't be done again was done to another page than this one.
+                // A record that cannot be redone was written for a different page, so the error is
+                // ignored.
                 let _ = redo_cell(page, &record);
             }
         }
@@ -197,7 +203,7 @@ fn redo(
     Ok(())
 }
 
-/// The pages that nobody uses; `None`: their list is damaged.
+/// Returns the free pages, or `None` if the free list is damaged.
 fn free_pages(
     pages: &mut Damaged,
     disk: &mut dyn Disk,
@@ -215,10 +221,12 @@ fn free_pages(
     Ok(Some(free))
 }
 
-/// Makes a new tree of the rows that are left, and a new log, in the place of the damaged ones; and opens it.
+/// Replaces the damaged tree and log with a new log and a new tree built from the remaining rows,
+/// and opens the result.
 ///
-/// The new tree is written under another name; its log begins behind every batch that the old one can have had. When it has the name, the
-/// old log is removed. A crash before leaves the damaged tree, a crash after it the new one.
+/// The new tree is written under a temporary name, and its log starts after any batch that the old
+/// log could have contained. The old log is removed once the tree has been renamed. A crash before
+/// the rename leaves the damaged tree, and a crash after it leaves the new one.
 pub(super) fn in_place(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -250,7 +258,7 @@ pub(super) fn in_place(
     Ok((store, recovery))
 }
 
-/// Writes the file of a tree whose log begins after `batches`.
+/// Writes the page file of a tree whose log begins after `batches`.
 fn write_anew(
     disk: &mut dyn Disk,
     options: &EngineOptions,

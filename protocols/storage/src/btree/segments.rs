@@ -1,7 +1,8 @@
-//! The redo log: frames in segments, each a file named by the number of batches before it.
+//! The redo log, which consists of frames in segment files. Each file is named after the number of
+//! batches that precede it.
 //!
-//! A checkpoint begins a new segment, and when it has ended, the segments that only older pages needed are removed, but for
-//! as many bytes as are kept for log shipping.
+//! A checkpoint starts a new segment. When the checkpoint completes, the segments that redo no
+//! longer needs are removed, except for those kept for log shipping.
 
 use std::collections::VecDeque;
 
@@ -13,7 +14,7 @@ use crate::frame::{FILE_HEADER_BYTES, FRAME_OVERHEAD_BYTES, FileKind, FrameLog};
 use crate::positions::Positions;
 use crate::{EngineError, EngineOptions, Lsn, Planted, Recovery};
 
-/// What the header of a segment says.
+/// The header fields that identify a segment file.
 pub const LOG_KIND: FileKind = FileKind {
     magic: *b"seedredo",
     version: 1,
@@ -22,27 +23,28 @@ pub const LOG_KIND: FileKind = FileKind {
 
 #[derive(Clone, Debug)]
 struct Segment {
-    /// Batches before its first.
+    /// The number of batches that precede this segment.
     first: u64,
     log: FrameLog,
 }
 
-/// See the [module](self).
+/// The segments of the redo log. See the [module](self) documentation.
 #[derive(Clone, Debug)]
 pub(super) struct Segments {
     prefix: String,
-    /// Oldest first; never empty.
+    /// The segments, oldest first. There is always at least one.
     segments: VecDeque<Segment>,
-    /// In batches.
+    /// The log's positions, measured in batches.
     pub(super) positions: Positions,
-    /// Bytes written to segments that are gone.
+    /// The number of bytes written to segments that have since been removed.
     gone_written_bytes: u64,
     gone_read_bytes: u64,
 }
 
-/// What is done with a frame: its segment's name, its offset, its payload. An error says what is wrong.
+/// A callback that receives a frame's segment name, offset and payload. An error describes what is
+/// wrong with the frame.
 pub(super) type OnSegmentFrame<'a> = dyn FnMut(&str, u64, &[u8]) -> Result<(), String> + 'a;
-/// A frame that recovery has found: in which segment, and where.
+/// The segment index and offset of a frame found during recovery.
 pub(super) type FrameAt = (usize, u64);
 
 impl Segments {
@@ -50,7 +52,7 @@ impl Segments {
         format!("{}engine.redo-", options.file_prefix)
     }
 
-    /// The numbers of the segments on the disk.
+    /// Returns the numbers of the segments on the disk.
     pub(super) fn list(
         disk: &mut dyn Disk,
         options: &EngineOptions,
@@ -70,13 +72,13 @@ impl Segments {
         format!("{}{first:016x}", self.prefix)
     }
 
-    /// The name of the segment that begins after so many batches.
+    /// Returns the name of the segment that begins after `first` batches.
     pub(super) fn name_of(options: &EngineOptions, first: u64) -> String {
         format!("{}{first:016x}", Self::prefix_of(options))
     }
 
-    /// Opens the segments of these numbers, or makes the first of all, and pushes to `frames` where those frames are that
-    /// belong to batches after `redo`.
+    /// Opens the segments with the given numbers, or creates the first segment if there are none.
+    /// The location of every frame that belongs to a batch after `redo` is appended to `frames`.
     pub(super) fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
@@ -118,8 +120,9 @@ impl Segments {
             recovery.read_bytes += found.read_bytes;
             recovery.torn_bytes += found.torn_bytes;
             recovery.corrupt_bytes += found.corrupt_bytes;
-            // Removals survive a crash each by itself: where one of an older segment did not, nothing is needed of it. Nor
-            // was anything ever in those before that were begun when there was no room for them.
+            // A crash can undo any file removal independently of the others, so an older segment
+            // can reappear. Such a segment is not needed. Nor are earlier segments that were
+            // started while the disk was full, because they were always empty.
             let has_gap = end < first && options.planted != Planted::TreeRefusesOldSegments;
             let was_removed = has_gap || this.segments.iter().all(|old| old.first == end);
             if first != end && first <= redo && was_removed {
@@ -145,7 +148,8 @@ impl Segments {
         Ok(this)
     }
 
-    /// Removes the segments of which nothing is needed after batch `needed`, unread. Returns the numbers of the others.
+    /// Removes, without reading them, the segments that contain nothing after the batch `needed`.
+    /// Returns the numbers of the remaining segments.
     pub(super) fn drop_needless(
         disk: &mut dyn Disk,
         options: &EngineOptions,
@@ -166,7 +170,7 @@ impl Segments {
         Ok(numbers)
     }
 
-    /// Makes an empty segment that begins after `batches`.
+    /// Creates an empty segment that begins after `batches`.
     pub(super) fn begin_at(
         disk: &mut dyn Disk,
         options: &EngineOptions,
@@ -177,7 +181,7 @@ impl Segments {
         log.close(disk)
     }
 
-    /// Removes a segment for good.
+    /// Durably removes a segment.
     fn remove(disk: &mut dyn Disk, log: FrameLog) -> Result<(), EngineError> {
         let name = log.name().to_owned();
         log.close(disk)?;
@@ -189,7 +193,7 @@ impl Segments {
         &mut self.segments.back_mut().expect("a segment").log
     }
 
-    /// Appends a frame, and counts it if it ends a batch.
+    /// Appends a frame, and advances the log position if the frame ends a batch.
     pub(super) fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -203,13 +207,13 @@ impl Segments {
         Ok(())
     }
 
-    /// Whether it is unknown what the disk holds of the segment that is written to.
+    /// Returns whether the on-disk state of the active segment is unknown.
     pub(super) fn is_poisoned(&self) -> bool {
         let active = self.segments.back();
         active.is_some_and(|active| active.log.is_poisoned())
     }
 
-    /// Makes all of it durable.
+    /// Makes the whole log durable.
     pub(super) fn sync(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.active().sync(disk)?;
         self.positions.synced();
@@ -232,7 +236,7 @@ impl Segments {
         self.positions.on_synced(ticket);
     }
 
-    /// Begins a new segment; all before it is durable then.
+    /// Syncs the log and starts a new segment.
     pub(super) fn rotate(
         &mut self,
         disk: &mut dyn Disk,
@@ -249,7 +253,8 @@ impl Segments {
         Ok(())
     }
 
-    /// Removes the segments that hold nothing after batch `redo`, but for the newest of them, up to `kept_bytes`.
+    /// Removes the segments that contain nothing after the batch `redo`, except that the newest of
+    /// them are kept, up to a total size of `kept_bytes`.
     pub(super) fn drop_before(
         &mut self,
         disk: &mut dyn Disk,
@@ -285,7 +290,7 @@ impl Segments {
         Ok(())
     }
 
-    /// Batches before the oldest that is in the log.
+    /// Returns the number of batches that precede the oldest batch in the log.
     pub(super) fn oldest(&self) -> u64 {
         self.segments[0].first
     }
@@ -299,7 +304,8 @@ impl Segments {
         self.segments[at.0].log.corrupt(at.1, what)
     }
 
-    /// Hands the changes of the batches after `from`, one by one, to `on_batch`, until it says that it has enough.
+    /// Passes the changes of each batch after `from` to `on_batch`, until the callback signals that
+    /// it has enough.
     pub(super) fn batches_after(
         &mut self,
         disk: &mut dyn Disk,
@@ -331,7 +337,7 @@ impl Segments {
         Ok(())
     }
 
-    /// Hands every frame of every segment to `on_frame`.
+    /// Passes every frame of every segment to `on_frame`.
     pub(super) fn walk(
         &mut self,
         disk: &mut dyn Disk,
@@ -353,7 +359,7 @@ impl Segments {
         self.segments.iter().map(|segment| segment.log.end()).sum()
     }
 
-    /// Bytes of the segments that hold something after batch `redo`.
+    /// Returns the total size in bytes of the segments that contain batches after `redo`.
     pub(super) fn bytes_since(&self, redo: u64) -> u64 {
         let begin = self
             .segments
@@ -379,8 +385,8 @@ impl Segments {
 }
 
 impl Segment {
-    /// Where the first frame is that may belong to a batch after `from`: looked for from the end, since who asks has
-    /// usually been told almost all.
+    /// Returns the offset of the first frame that may belong to a batch after `from`. The search
+    /// starts from the end, because callers usually need only the most recent batches.
     fn offset_after(&mut self, disk: &mut dyn Disk, from: u64) -> Result<u64, EngineError> {
         if self.first >= from {
             return Ok(FILE_HEADER_BYTES);

@@ -1,8 +1,8 @@
-//! The pages of the tree, in the pool and in the file, and the batch that is changing them.
+//! The tree's pages, both in the pool and in the file, and the batch that is modifying them.
 //!
-//! A batch changes pages in the pool, keeps each as it was before, and pins it. When all its changes are made, the log
-//! gets one frame for them; then the pages get their LSN and are let go of. If anything fails before, every page gets back
-//! what was kept.
+//! A batch modifies pages in the pool, pinning each page and saving its previous contents. Once all
+//! changes are made, they are written to the log as one frame, and the pages receive their LSN and
+//! are unpinned. If anything fails before that, every page is restored to its saved contents.
 
 use seedbed_sim::{Disk, DiskError};
 
@@ -22,12 +22,13 @@ use crate::pages::{
 };
 use crate::{EngineError, EngineOptions, Planted};
 
-/// Entries of a page of the list of free pages.
+/// The number of entries that fit in a free-list page.
 const FREE_ENTRIES: usize = CAPACITY_BYTES / 4;
-/// Records of images and differences that go into a frame; what is more goes into parts.
+/// The maximum size in bytes of the image and difference records in one frame. Any excess is
+/// written in part frames.
 const PART_BYTES: usize = 4 * 1024 * 1024;
 
-/// See the [module](self).
+/// The page store of a B-tree. See the [module](self) documentation.
 #[derive(Clone, Debug)]
 pub(super) struct Store {
     pub(super) options: EngineOptions,
@@ -37,25 +38,26 @@ pub(super) struct Store {
     pub(super) header: Header,
     /// The newest meta page.
     pub(super) meta: Meta,
-    /// The other meta page may be torn, by a crash or a write that failed.
+    /// Whether the other meta page may have been torn by a crash or a failed write.
     pub(super) is_other_meta_torn: bool,
-    /// Where the checkpoint that is under way, or else the last one, began: a page whose LSN is no newer was not changed
-    /// since, and the next change of it puts an image into the log.
+    /// The batch at which the current or most recent checkpoint began. A page whose LSN is no newer
+    /// than this has not changed since then, so its next change logs a full image.
     pub(super) checkpoint_start: u64,
     pub(super) versions: Versions,
-    /// The newest snapshot that is held.
+    /// The newest open snapshot.
     pub(super) newest_snapshot: Option<u64>,
     pub(super) poisoned: bool,
     batch: Batch,
-    /// The frame's changes and records in the making. Kept for their capacity.
+    /// The buffers for the changes and records of the frame being built. They are reused to avoid
+    /// allocations.
     changes: Vec<u8>,
     records: Vec<u8>,
 }
 
-/// What a batch has done so far.
+/// The work that the current batch has done so far.
 #[derive(Clone, Debug, Default)]
 struct Batch {
-    /// As it was before.
+    /// The tree header before the batch.
     header: Header,
     undo: Undo,
     ops: Vec<CellOp>,
@@ -92,7 +94,7 @@ impl Store {
         Ok(())
     }
 
-    /// Whether the error leaves it unknown what the disk holds.
+    /// Poisons the store if `error` leaves the on-disk state unknown, and returns the error.
     pub(super) fn noted(&mut self, error: EngineError) -> EngineError {
         self.poisoned |= error.poisons();
         error
@@ -103,14 +105,15 @@ impl Store {
         self.log.sync(disk).map_err(|error| self.noted(error))
     }
 
-    /// The frame of a page, which is read from the file if it must be.
+    /// Returns the index of a page's pool frame, reading the page from the file if necessary.
     fn fetch(&mut self, disk: &mut dyn Disk, no: PageNo) -> Result<usize, EngineError> {
         if let Some(index) = self.pool.look_up(no) {
             return Ok(index);
         }
         self.make_room(disk)?;
         let page = self.file.read(disk, no)?;
-        // No page is written before the log that tells of its change: this one is not from the time of this log.
+        // A page is never written before its changes are logged, so a page that is newer than the
+        // end of the log must belong to a different log.
         let is_newer = page.lsn() > self.log.positions.end().0;
         if is_newer && !self.is_planted(Planted::TreeTakesNewerPages) {
             let what = format!(
@@ -123,8 +126,8 @@ impl Store {
         Ok(self.pool.insert(no, page, false))
     }
 
-    /// Makes room for one more page, if that can be done: drops pages that the file has, and writes others to it. A disk
-    /// without room leaves the pool too large, and nothing else is wrong.
+    /// Tries to make room for one more page by evicting clean pages and writing out dirty ones. If
+    /// the disk is full, the pool simply stays too large.
     fn make_room(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let capacity = self.settings().pool_pages;
         while let Room::AfterWriting(pages) = self.pool.make_room(capacity) {
@@ -138,8 +141,9 @@ impl Store {
         Ok(())
     }
 
-    /// Makes the changes of these pages durable in the log, so that they may be written. Those that must leave the pool were
-    /// not looked at for long, and the log has usually been synced since.
+    /// Ensures that the log records of these pages are durable, so that the pages may be written.
+    /// Evicted pages have not been used for a long time, so the log has usually been synced
+    /// already.
     pub(super) fn make_durable(
         &mut self,
         disk: &mut dyn Disk,
@@ -153,7 +157,8 @@ impl Store {
         self.force_log(disk)
     }
 
-    /// Writes pages, which are in the order of their numbers, and whose changes are durable in the log.
+    /// Writes pages to the file. They must be sorted by page number, and their log records must be
+    /// durable.
     pub(super) fn write_pages(
         &mut self,
         disk: &mut dyn Disk,
@@ -164,18 +169,18 @@ impl Store {
         Ok(self.file.write(disk, pages, |no| pool.mark_clean(no))?)
     }
 
-    /// Bytes that the pages take in the file, or will.
+    /// Returns the size of the page file in bytes, including pages that have not been written yet.
     pub(super) fn file_bytes(&self) -> u64 {
         PageNo(self.header.page_count).offset()
     }
 
-    /// Bytes of memory that pages take.
+    /// Returns the memory used by pages, in bytes.
     pub(super) fn memory_bytes(&self) -> u64 {
         let pages = self.pool.len() + self.versions.len();
         (pages * (PAGE_BYTES + size_of::<Frame>())) as u64
     }
 
-    /// A batch begins.
+    /// Begins a batch.
     pub(super) fn begin(&mut self) {
         self.batch.header = self.header;
         self.batch.ops.clear();
@@ -183,23 +188,23 @@ impl Store {
         self.records.clear();
     }
 
-    /// The changes of the batch so far, as the log will have them.
+    /// Returns the batch's changes so far, in their log encoding.
     pub(super) fn changes(&mut self) -> &mut Vec<u8> {
         &mut self.changes
     }
 
-    /// A cell was set or removed.
+    /// Records that a cell was set or removed.
     pub(super) fn did(&mut self, op: CellOp) {
         self.batch.ops.push(op);
     }
 
-    /// The batch has failed: everything is as it was.
+    /// Undoes all changes of a failed batch.
     pub(super) fn roll_back(&mut self) {
         self.header = self.batch.header;
         self.batch.undo.roll_back(&mut self.pool);
     }
 
-    /// Appends the batch to the log; then it has happened.
+    /// Commits the batch by appending it to the log.
     pub(super) fn commit(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let number = self.log.positions.end().0 + 1;
         let parts = self.push_records();
@@ -222,7 +227,8 @@ impl Store {
         Ok(())
     }
 
-    /// Pushes the batch's records, and returns those that are too long for its frame, in parts.
+    /// Encodes the batch's records. Any records that do not fit in the batch frame are split into
+    /// parts and returned.
     fn push_records(&mut self) -> Vec<Vec<u8>> {
         let mut records = std::mem::take(&mut self.records);
         for op in &self.batch.ops {
@@ -248,7 +254,7 @@ impl Store {
         parts
     }
 
-    /// Whether what was done to a leaf is logged cell by cell.
+    /// Returns whether the changes to a leaf are logged cell by cell.
     fn is_in_place(&self, leaf: PageNo) -> bool {
         let touched = self.batch.undo.of(&self.pool, leaf);
         touched.is_some_and(|touched| {
@@ -256,7 +262,7 @@ impl Store {
         })
     }
 
-    /// Whether the log gets the whole page.
+    /// Returns whether the page is logged as a full image.
     fn wants_image(&self, touched: &Touched) -> bool {
         if touched.is_new {
             return touched.touch == Touch::Shape;
@@ -265,7 +271,7 @@ impl Store {
         self.settings().full_page_images && before.0.lsn() <= self.checkpoint_start
     }
 
-    /// Pushes the image or the difference of a page, if it has one.
+    /// Appends the page's image or difference record, if it needs one.
     fn push_page(&self, touched: &Touched, records: &mut Vec<u8>) {
         if touched.is_freed {
             return;
@@ -280,7 +286,7 @@ impl Store {
         }
     }
 
-    /// The batch with this number is in the log: its pages are let go of.
+    /// Sets the LSN of the batch's pages and unpins them, after the batch `number` has been logged.
     fn settle(&mut self, number: u64) {
         self.changes.clear();
         self.records.clear();
@@ -295,7 +301,7 @@ impl Store {
         }
     }
 
-    /// Puts a page in, whatever was there: redo.
+    /// Installs a page during redo, replacing any existing contents.
     pub(super) fn restore(
         &mut self,
         disk: &mut dyn Disk,
@@ -312,7 +318,7 @@ impl Store {
         Ok(())
     }
 
-    /// A page to be changed by redo.
+    /// Returns a page for redo to modify.
     pub(super) fn redo_page(
         &mut self,
         disk: &mut dyn Disk,
@@ -323,13 +329,14 @@ impl Store {
         Ok(PageRef::make_mut(&mut self.pool.frame_mut(index).page))
     }
 
-    /// Keeps a page that is in the pool there, or lets it go.
+    /// Pins or unpins a page that is in the pool.
     pub(super) fn pin(&mut self, no: PageNo, is_pinned: bool) {
         let index = self.pool.find(no).expect("a page in the pool");
         self.pool.frame_mut(index).pin = u32::from(is_pinned);
     }
 
-    /// The pages as they were after the batch `at`; `None`: as they are.
+    /// Returns a view of the pages after the batch `at`, or of their current state if `at` is
+    /// `None`.
     pub(super) fn view(&mut self, at: Option<u64>) -> View<'_> {
         View { store: self, at }
     }
@@ -368,7 +375,7 @@ impl WritePages for Store {
         self.header.root = root;
     }
 
-    /// Pages are changed in place.
+    /// Returns the same page, because pages are updated in place.
     fn own(&mut self, _: &mut dyn Disk, no: PageNo) -> Result<PageNo, EngineError> {
         Ok(no)
     }
@@ -427,7 +434,8 @@ impl WritePages for Store {
         if self.is_planted(Planted::TreeLeaksPages) {
             return Ok(());
         }
-        // A snapshot may want it as it is, so that it is kept now: whoever gets it next does not look.
+        // Save the page's contents now, because a snapshot may need them and the page will be
+        // overwritten without being read when it is reused.
         if self.newest_snapshot.is_some() || self.pool.find(no).is_some() {
             let index = self.fetch(disk, no)?;
             self.batch
@@ -454,12 +462,12 @@ impl WritePages for Store {
     }
 }
 
-/// An entry of a page of the list of free pages.
+/// Returns the entry at `index` in a free-list page.
 pub(super) fn list_entry(list: &Page, index: usize) -> u32 {
     list.u32_at(HEADER_BYTES + 4 * index)
 }
 
-/// The pages as a snapshot sees them.
+/// A view of the pages as of a snapshot.
 pub(super) struct View<'a> {
     store: &'a mut Store,
     at: Option<u64>,

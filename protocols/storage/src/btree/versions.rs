@@ -1,7 +1,7 @@
-//! Old versions of pages: what a snapshot reads of a page that was changed after it was taken.
+//! Old page versions, which a snapshot reads if a page has changed since the snapshot was taken.
 //!
-//! A batch that changes a page keeps the page as it was, if a snapshot is held that could ask for it. A page's versions
-//! tile the time until its last change:
+//! When a batch changes a page, the old version is kept if an open snapshot could read it. A page's
+//! versions cover consecutive periods up to its last change:
 //!
 //! ```text
 //!   batch      3            7                 12               now
@@ -9,21 +9,23 @@
 //!                      ▲ a snapshot at 5 reads the version replaced by batch 7
 //! ```
 //!
-//! They are in memory alone, like snapshots themselves; as many pages as have changed since the oldest snapshot.
+//! Like snapshots, old versions exist only in memory. Their number grows with the pages changed
+//! since the oldest snapshot.
 
 use std::collections::BTreeMap;
 
 use crate::pages::{PageNo, PageRef};
 
-/// See the [module](self).
+/// The retained old versions of pages. See the [module](self) documentation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Versions {
-    /// By page and by the number of the batch that replaced it.
+    /// The old versions, keyed by page and by the number of the batch that replaced them.
     old: BTreeMap<(PageNo, u64), PageRef>,
 }
 
 impl Versions {
-    /// The batch `replaced_by` is about to change the page. Keeps it, if the newest snapshot that is held has a use for it.
+    /// Saves a page that the batch `replaced_by` is about to change, if the newest open snapshot
+    /// needs this version.
     pub(super) fn keep(&mut self, no: PageNo, replaced_by: u64, newest: u64, page: &PageRef) {
         let versions = self.old.range((no, 0)..=(no, u64::MAX));
         let last = versions.map(|((_, by), _)| *by).next_back();
@@ -32,13 +34,14 @@ impl Versions {
         }
     }
 
-    /// The page as it was after the batch `at`, if it was changed since.
+    /// Returns the page as it was after the batch `at`, or `None` if it has not changed since.
     pub(super) fn get(&self, no: PageNo, at: u64) -> Option<&PageRef> {
         let versions = self.old.range((no, at + 1)..=(no, u64::MAX));
         versions.map(|(_, page)| page).next()
     }
 
-    /// Drops what none of the snapshots `held`, oldest first, can ask for.
+    /// Drops the versions that none of the open snapshots can read. `held` lists the snapshots,
+    /// oldest first.
     pub(super) fn prune(&mut self, held: &[u64]) {
         if held.is_empty() {
             self.old.clear();
@@ -48,7 +51,7 @@ impl Versions {
         self.old.retain(|&(no, by), _| {
             let from = if before.0 == no { before.1 } else { 0 };
             before = (no, by);
-            // Some snapshot in from .. by.
+            // Keep the version if any snapshot lies in the range `from..by`.
             let index = held.partition_point(|at| *at < from);
             held.get(index).is_some_and(|at| *at < by)
         });

@@ -1,23 +1,28 @@
-//! Opening, and committing: how the file gets from one whole state to the next.
+//! Opening and committing, which move the file from one consistent state to the next.
 //!
 //! ```text
 //!   commit n    pages of this epoch, list of free pages ──► sync ──► meta page n, in the slot of n − 2 ──► sync ──► seal n
-//!                 a crash here: n − 1 holds                            here: n − 1 or n                   n holds
+//!                 a crash here recovers n − 1                          here: n − 1 or n                   here: n
 //! ```
 //!
-//! The *seal* says that a commit is durable. It is what tells a meta page that a crash has torn from one that has rotten: if
-//! the newest whole meta page is older than the seal, the file is refused. It is written after the sync, and is durable
-//! with the next.
+//! The *seal* is a marker that records that a commit is durable. It makes it possible to
+//! distinguish a meta page torn by a crash from one that was corrupted later. If the newest intact
+//! meta page is older than the seal, the file is rejected. The seal is written after the commit's
+//! sync and becomes durable with the next sync.
 //!
-//! A crash, and a write that fails, may tear what was being written: the seal, or the meta page that is not in force. Never
-//! both, or nobody could tell that from rot:
+//! A crash or a failed write may tear either the seal or the inactive meta page. It must never tear
+//! both, because that would be indistinguishable from corruption. Two rules ensure this:
 //!
-//! - A commit begins with a whole seal: one that failed to be written is written again first, or the commit fails. The sync
-//!   of the pages makes it durable before the meta page is touched.
-//! - The seal is left alone, old as it may be, while the other meta page may be torn. An old seal is true; it notices less.
+//! - A commit begins with an intact seal. If the last write of the seal failed, the commit first
+//!   writes it again, and fails if it cannot. Syncing the pages makes the seal durable before the
+//!   meta page is written.
+//! - The seal is not updated while the inactive meta page may be torn. An old seal is still
+//!   correct, although it detects less corruption.
 //!
-//! A meta page whose write failed may be there all the same: the next crash may leave it, in force. Until it is written over
-//! with what holds, durably, nothing that it refers to may be written over, and so nothing is.
+//! A meta page may reach the disk even though its write failed, and it may then become the current
+//! meta page after the next crash. The pages that it refers to must therefore stay intact. To
+//! ensure this, no pages are overwritten until that meta page has been durably replaced with the
+//! current state.
 
 use seedbed_sim::{Disk, DiskError, OpenMode, SyncTicket};
 
@@ -31,8 +36,8 @@ use crate::pages::file::PageFile;
 use crate::pages::{Kind, PAGE_BYTES, Page, PageNo, ReadPages, Root, meta};
 use crate::{EngineError, EngineOptions, Planted, Recovery};
 
-/// Opens the engine's file, or makes it. If it may salvage, it reads everything, and where something is damaged makes the
-/// tree anew from what is left.
+/// Opens or creates the engine's file. If salvage is enabled, this also verifies everything, and
+/// rebuilds the tree from the remaining data if it finds corruption.
 pub(super) fn open(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -50,7 +55,7 @@ pub(super) fn open(
     }
 }
 
-/// Opens a file of which nothing is damaged but what a crash has torn.
+/// Opens a file that has no damage other than writes torn by a crash.
 pub(super) fn open_sound(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -76,7 +81,7 @@ pub(super) fn open_sound(
         }
         _ => {}
     }
-    // The process may have died and left pages that only the operating system's memory holds.
+    // The process may have died and left pages that exist only in the operating system's cache.
     file.sync(disk)?;
     let listed = Listed::read(disk, &mut file, &newest)?;
     newest.list = listed.iter().map(|page| page.no).collect();
@@ -95,7 +100,7 @@ pub(super) fn open_sound(
     Ok((store, recovery))
 }
 
-/// Makes the file of an empty tree.
+/// Creates the file of an empty tree.
 fn create(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -140,7 +145,7 @@ fn create(
     Ok((store, Recovery::default()))
 }
 
-/// Whether a commit waits until it is durable.
+/// Whether a commit blocks until it is durable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Wait {
     ForIt,
@@ -148,7 +153,7 @@ enum Wait {
 }
 
 impl Store {
-    /// Makes all that was written durable, and waits for it.
+    /// Makes all writes durable, and blocks until they are.
     pub(super) fn sync(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         if self.positions.durable() == self.positions.end() && !self.is_dirty {
             return Ok(());
@@ -159,7 +164,7 @@ impl Store {
             return Ok(());
         }
         if is_committed {
-            // A commit is under way, and nothing was written since.
+            // A commit is in progress, and nothing has been written since it began.
             self.sync_file(disk)?;
         } else {
             self.commit(disk, Wait::ForIt)?;
@@ -169,7 +174,7 @@ impl Store {
         self.write_seal_if_possible(disk)
     }
 
-    /// Begins to make all that was written durable.
+    /// Starts making all writes durable.
     pub(super) fn sync_later(
         &mut self,
         disk: &mut dyn Disk,
@@ -200,7 +205,7 @@ impl Store {
         ticket.map_err(|error| self.noted(error.into()))
     }
 
-    /// A sync is done.
+    /// Handles a completed sync.
     pub(super) fn on_synced(&mut self, ticket: SyncTicket) {
         self.positions.on_synced(ticket);
         if self.under_way == Some(ticket) {
@@ -208,7 +213,8 @@ impl Store {
         }
     }
 
-    /// Writes down that the newest commit is durable, if it is, and if that can't harm.
+    /// Writes the seal for the newest commit, if that commit is durable and writing the seal is
+    /// safe.
     pub(super) fn write_seal(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let number = self.meta.number;
         let harms = self.under_way.is_some() || self.other_meta != OtherMeta::Whole;
@@ -221,8 +227,8 @@ impl Store {
         Ok(())
     }
 
-    /// As above, where a seal that was not written is no reason to say that something failed: what it would have said stays
-    /// true, and the next commit writes it.
+    /// Writes the seal like `write_seal`, but ignores a failed write. The commit is still durable,
+    /// and the next commit writes the seal.
     pub(super) fn write_seal_if_possible(
         &mut self,
         disk: &mut dyn Disk,
@@ -233,8 +239,8 @@ impl Store {
         }
     }
 
-    /// Sees to it that no crash brings a commit back that failed: the newest meta page is written in its place, too, with
-    /// the number before.
+    /// Ensures that a crash cannot resurrect a failed commit. The failed commit's meta page is
+    /// overwritten with a copy of the current meta page, which is given the previous commit number.
     pub(super) fn mend_other_meta(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let forgets = self.is_planted(Planted::CowForgetsFailedMeta);
         if self.other_meta != OtherMeta::Unknown || forgets {
@@ -253,7 +259,7 @@ impl Store {
         Ok(())
     }
 
-    /// Commits what was written since the last time.
+    /// Commits all writes since the last commit.
     fn commit(
         &mut self,
         disk: &mut dyn Disk,
@@ -286,7 +292,7 @@ impl Store {
         Ok(ticket)
     }
 
-    /// Everything up to the meta page, which is not synced yet.
+    /// Writes a commit up to and including its meta page, but does not sync the meta page.
     fn write_commit(&mut self, disk: &mut dyn Disk, list: &NewList) -> Result<(), EngineError> {
         let new = self.next_meta(list);
         let writes_meta_first = self.is_planted(Planted::CowWritesMetaBeforePages);
@@ -316,7 +322,7 @@ impl Store {
         }
     }
 
-    /// The new meta page is written: another epoch begins.
+    /// Starts a new epoch after the new meta page has been written.
     fn committed(&mut self, list: NewList) {
         let new = self.next_meta(&list);
         let old = std::mem::replace(&mut self.meta, new);

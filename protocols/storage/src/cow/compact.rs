@@ -1,10 +1,13 @@
-//! Making the file as short as it can be.
+//! Compaction, which makes the file as short as possible.
 //!
-//! Free pages at the end are cut off. Where many are free between others, the tree is written anew, into another file that takes the place of
-//! this one: pages would have to be moved one by one otherwise, each with the way down to it, and a value of many pages needs as many free
-//! ones in front of it at once. It costs space for both files as long as it takes, and a crash leaves one or the other.
+//! Free pages at the end of the file are truncated. If many pages in the middle are free, the tree
+//! is rewritten to a new file that replaces the old one. The alternative would be to move pages one
+//! at a time, each together with its path from the root. Moving a multi-page value would then
+//! require enough free pages earlier in the file to hold the whole value. Rewriting temporarily
+//! needs space for both files, and a crash leaves one or the other.
 //!
-//! What snapshots hold can't move: then only the end is cut off.
+//! Pages held by snapshots cannot move, so while a snapshot is open, the file can be truncated but
+//! not rewritten.
 
 use seedbed_sim::Disk;
 
@@ -18,9 +21,10 @@ use crate::pages::file::PageFile;
 use crate::pages::{PageNo, is_worth_writing_anew};
 
 impl Store {
-    /// See the [module](self). All that was written is durable when this returns.
+    /// Compacts the file as described in the [module](self) documentation. All writes are durable
+    /// when this method returns.
     pub(super) fn compact(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
-        // Neither meta page needs what was replaced before, after so many commits.
+        // After three commits, neither meta page needs any page that was replaced earlier.
         for _ in 0..3 {
             self.is_dirty = true;
             self.pages.changes = None;
@@ -35,7 +39,7 @@ impl Store {
         Ok(())
     }
 
-    /// Writes the tree to another file, and puts that in the place of this one.
+    /// Writes the tree to a new file, which then replaces the current one.
     fn write_anew(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let name = self.file.name().to_owned();
         let new_name = format!("{name}.new");
@@ -59,7 +63,7 @@ impl Store {
         Ok(())
     }
 
-    /// Cuts free pages off the end of the file.
+    /// Truncates free pages at the end of the file.
     pub(super) fn cut_off(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.mend_other_meta(disk)?;
         self.write_seal_if_possible(disk)?;

@@ -1,4 +1,5 @@
-//! Seeing inside: verification of every invariant, the file as text, and the shape of the tree for panels.
+//! Inspection of a copy-on-write B-tree. This module verifies all invariants, dumps the file as
+//! text, and describes the tree's shape for display in panels.
 
 use std::collections::BTreeSet;
 
@@ -13,8 +14,8 @@ use crate::pages::check::{Census, Met, check, count_by_scan, describe, dump_page
 use crate::pages::{PAGE_BYTES, PageNo, PageRef, ReadPages, Root, meta};
 use crate::{Engine, EngineError, Inspection};
 
-/// Reads every page of the tree, of both meta pages' trees and of those that snapshots hold, and checks it all. Returns what
-/// the tree is made of.
+/// Reads and verifies every page in the current tree and in the trees of both meta pages and all
+/// snapshots. Returns statistics on the tree's structure.
 pub(super) fn verify(
     store: &mut Store,
     disk: &mut dyn Disk,
@@ -64,7 +65,8 @@ pub(super) fn verify(
     Ok(census)
 }
 
-/// The list of free pages in the file is the one that is in memory; and if nothing was written since, it lists what is free.
+/// Checks that the free list in the file matches the one in memory. If nothing has been written
+/// since the last commit, also checks that it lists exactly the free pages.
 fn verify_list(store: &mut Store, disk: &mut dyn Disk) -> Result<(), EngineError> {
     let newest = store.meta.clone();
     let place = newest.list.first().copied().unwrap_or_default();
@@ -89,7 +91,7 @@ fn verify_list(store: &mut Store, disk: &mut dyn Disk) -> Result<(), EngineError
     Ok(())
 }
 
-/// No page of the tree that somebody still looks at is free.
+/// Checks that no page of a tree that is still in use is marked as free.
 fn nothing_is_used_again(
     store: &mut Store,
     disk: &mut dyn Disk,
@@ -104,7 +106,7 @@ fn nothing_is_used_again(
     }
 }
 
-/// The file as text.
+/// Dumps the file as text.
 pub(super) fn dump(
     store: &mut Store,
     disk: &mut dyn Disk,
@@ -141,13 +143,14 @@ pub(super) fn dump(
             dump_page(&page, line);
         }
     }
-    // All pages are read for it, so that it comes last: who wants to see the beginning does not wait.
+    // Collecting the statistics reads every page, so it is done last to avoid delaying the start of
+    // the output.
     let census = check(store, disk, tree.root, &mut Met::new(tree.page_count))?;
     line(&census.to_string());
     Ok(())
 }
 
-/// The engine for panels.
+/// Describes the engine for display in panels.
 pub(super) fn inspect(engine: &CowEngine) -> Inspection {
     let store = &engine.store;
     let tree = &store.tree;

@@ -1,16 +1,18 @@
-//! Which pages may be used again, and when.
+//! Tracks which pages can be reused, and when.
 //!
-//! Time is counted in *epochs*: a new one begins with each commit and each snapshot. A page is born in one epoch and freed in
-//! another, and who *holds* an epoch (a snapshot, a meta page) may look at every page that was there at its end:
+//! Time is measured in *epochs*, and each commit or snapshot starts a new one. A page is allocated
+//! (born) in one epoch and freed in another. A snapshot or a meta page *holds* an epoch, which
+//! means that it may read every page that existed at the end of that epoch:
 //!
 //! ```text
 //!   born ≤ held < freed    the page is needed
 //! ```
 //!
-//! A page that is freed in the epoch in which it was born was seen by nobody and is free at once.
+//! A page that is allocated and freed in the same epoch was never visible, so it can be reused
+//! immediately.
 //!
-//! What is taken and freed since the last commit is noted down, so that a commit need not look at all pages to write the
-//! [list](super::list) of those that are free.
+//! The pages allocated and freed since the last commit are recorded, so that a commit can write the
+//! [free list](super::list) without examining all pages.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +20,7 @@ use imbl::OrdSet;
 
 use crate::pages::PageNo;
 
-/// A page that the tree does not use any more.
+/// A page that the current tree no longer uses.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Freed {
     pub(super) no: PageNo,
@@ -27,23 +29,25 @@ pub(super) struct Freed {
 }
 
 impl Freed {
-    /// Whether who holds this epoch needs it.
+    /// Returns whether this page is needed by a snapshot or meta page that holds the epoch `held`.
     pub(super) fn is_needed_at(&self, held: u64) -> bool {
         self.born <= held && held < self.freed
     }
 }
 
-/// So many changes are noted down.
+/// The maximum number of changes that are recorded between commits.
 const CHANGES_MAX: usize = 4096;
 
-/// Pages that are not in the tree.
+/// The pages that are not part of the current tree.
 #[derive(Clone, Debug)]
 pub(super) struct FreePages {
-    /// Those that may be used again.
+    /// The pages that can be reused.
     pub(super) free: OrdSet<PageNo>,
-    /// Those that somebody may still look at, in the order in which they were freed.
+    /// The pages that a snapshot or a meta page may still need, in the order in which they were
+    /// freed.
     pub(super) waiting: Vec<Freed>,
-    /// What happened since the last commit, in its order: the page, and whether it is free now, or waiting. `None`: too much.
+    /// The changes since the last commit, in order, or `None` if there were too many to record.
+    /// Each is a page number and a flag that is set if the page is now free or waiting.
     pub(super) changes: Option<Vec<(PageNo, bool)>>,
 }
 
@@ -58,19 +62,19 @@ impl Default for FreePages {
 }
 
 impl FreePages {
-    /// Takes the free page with the smallest number, so that the file stays short.
+    /// Allocates the lowest-numbered free page, which keeps the file short.
     pub(super) fn take(&mut self) -> Option<PageNo> {
         let no = self.free.remove_min()?;
         self.note(no, false);
         Some(no)
     }
 
-    /// A page is free, or waits to be.
+    /// Records that a page is now free or waiting to become free.
     pub(super) fn is_freed(&mut self, no: PageNo) {
         self.note(no, true);
     }
 
-    /// A page is in the file no longer.
+    /// Records that a page has been truncated from the file.
     pub(super) fn is_cut_off(&mut self, no: PageNo) {
         self.free.remove(&no);
         self.note(no, false);
@@ -85,19 +89,21 @@ impl FreePages {
         }
     }
 
-    /// How many changes are noted down.
+    /// Returns the number of recorded changes.
     pub(super) fn noted(&self) -> usize {
         self.changes.as_ref().map_or(0, Vec::len)
     }
 
-    /// What has become of each page that was changed since the last commit, in order; `taken` are used, too.
+    /// Returns the final state of each page that has changed since the last commit, in page order.
+    /// The pages in `taken` also count as used.
     pub(super) fn last_changes(&self, taken: &[PageNo]) -> BTreeMap<PageNo, bool> {
         let changes = self.changes.iter().flatten().copied();
         let taken = taken.iter().map(|no| (*no, false));
         changes.chain(taken).collect()
     }
 
-    /// Lets those go that none of the epochs `held`, in ascending order, needs any more.
+    /// Frees the waiting pages that are not needed by any epoch in `held`, which must be in
+    /// ascending order.
     pub(super) fn release(&mut self, held: &[u64]) {
         let free = &mut self.free;
         self.waiting.retain(|page| {
@@ -112,13 +118,13 @@ impl FreePages {
         });
     }
 
-    /// Pages that are not in the tree.
+    /// Returns the number of pages that are not part of the current tree.
     pub(super) fn count(&self) -> usize {
         self.free.len() + self.waiting.len()
     }
 }
 
-/// Pages in ascending order as runs: the first, and how many.
+/// Groups ascending page numbers into runs, each given by its first page and its length.
 pub(super) fn runs(pages: impl Iterator<Item = PageNo>) -> Vec<(PageNo, u32)> {
     let mut runs: Vec<(PageNo, u32)> = Vec::new();
     for no in pages {

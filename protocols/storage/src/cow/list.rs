@@ -1,20 +1,23 @@
-//! The list of free pages in the file: a chain of pages, each with runs of numbers.
+//! The on-disk free list, which is a chain of pages that each hold runs of page numbers.
 //!
-//! It lists all pages that are not in the tree of its commit, the list's own aside: whoever opens the file with it finds
-//! them free, since snapshots are gone then, and the meta page before does not matter any more.
+//! The list contains every page that is not in its commit's tree, except for the list's own pages.
+//! All of them are free when the file is reopened at that commit, because snapshots no longer exist
+//! and the previous meta page no longer matters.
 //!
-//! A commit that frees five pages of a file in which a hundred thousand are free must not write them all again. The pages of
-//! the list are as little changed in place as any other; so a commit writes the first of them anew and lets the rest stand:
+//! A commit that frees five pages must not rewrite a list of a hundred thousand entries. Like all
+//! other pages, list pages are never modified in place, so a commit rewrites the first few pages of
+//! the list and shares the rest:
 //!
 //! ```text
 //!   before   meta n     ──► A ──► B ──► C ──► D
-//!   commit   meta n + 1 ──► A'──► B'──┘              B lists a page that is used now; what was freed goes to A' and B',
-//!                                                   and so do the numbers of A and B
+//!   commit   meta n + 1 ──► A'──► B'──┘              B lists a page that is now in use; A' and B' receive the freed pages
+//!                                                   and the numbers of A and B
 //! ```
 //!
-//! The free page with the smallest number is used first, and the pages that are written anew have the smallest numbers of
-//! their part of the list first: what is used next stands in the first page of the list, or nearly. A list that got much
-//! longer than it must be, and one that keeps the file from getting shorter, is written anew as a whole.
+//! The lowest-numbered free page is used first, and rewritten list pages are sorted with the lowest
+//! numbers first. The next page to be used is therefore in or near the first page of the list. The
+//! whole list is rewritten if it has become much longer than necessary or if it prevents the file
+//! from shrinking.
 
 use std::sync::Arc;
 
@@ -27,33 +30,35 @@ use crate::pages::file::PageFile;
 use crate::pages::{CAPACITY_BYTES, HEADER_BYTES, Kind, Page, PageNo, ReadPages};
 use crate::{EngineError, Planted};
 
-/// The first of some pages that follow each other, and how many.
+/// A run of consecutive pages, given by its first page and its length.
 type RunOfPages = (PageNo, u32);
 
-/// The most runs of a page.
+/// The maximum number of runs in one list page.
 const RUNS_MAX: usize = CAPACITY_BYTES / 8;
-/// Runs of a page where more than one is written: there is room for those that come.
+/// The target number of runs per page when several pages are written, which leaves room for later
+/// runs.
 const RUNS_WANTED: usize = RUNS_MAX / 4 * 3;
-/// Pages by which a list may be longer than twice what it must be.
+/// The number of spare pages allowed in a free list. A list is too long if it has more than twice
+/// the pages that it needs, plus this number.
 const PAGES_SPARE: usize = 4;
 
-/// A page of the list, as the file has it.
+/// A free-list page as stored in the file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Listed {
     pub(super) no: PageNo,
-    /// What it lists, in ascending order.
+    /// The runs that the page lists, in ascending order.
     runs: Arc<[RunOfPages]>,
 }
 
 impl Listed {
-    /// Whether it lists this page.
+    /// Returns whether the page `no` is listed.
     fn has(&self, no: PageNo) -> bool {
         let after = self.runs.partition_point(|(first, _)| *first <= no);
         let run = after.checked_sub(1).map(|index| self.runs[index]);
         run.is_some_and(|(first, count)| no.0 - first.0 < count)
     }
 
-    /// The pages that it lists.
+    /// Returns the listed page numbers.
     pub(super) fn numbers(&self) -> impl Iterator<Item = PageNo> + '_ {
         self.runs.iter().flat_map(|(first, count)| {
             let count = 0..*count;
@@ -61,7 +66,7 @@ impl Listed {
         })
     }
 
-    /// Reads the list of a meta page.
+    /// Reads the free list that a meta page refers to.
     pub(super) fn read(
         disk: &mut dyn Disk,
         file: &mut PageFile,
@@ -99,17 +104,18 @@ impl Listed {
     }
 }
 
-/// The list as a commit writes it.
+/// The free list that a commit is about to write.
 #[derive(Debug)]
 pub(super) struct NewList {
-    /// The pages that are written.
+    /// The newly written pages at the front of the list.
     made: Vec<Listed>,
-    /// Those behind them, which stay as they are.
+    /// The remaining pages, which are unchanged.
     kept: Vec<Listed>,
 }
 
 impl NewList {
-    /// Makes the list of the new commit. Takes pages for it from those that are free now.
+    /// Builds the free list for a new commit, allocating its pages from those that are currently
+    /// free.
     pub(super) fn make(store: &mut Store) -> Self {
         let rewrites = store.pages.changes.is_none() || is_in_the_way(store);
         let mut taken = Vec::new();
@@ -137,7 +143,7 @@ impl NewList {
         }
     }
 
-    /// Deals entries out to the pages of these numbers.
+    /// Distributes `entries` across the given pages.
     fn deal(pages: &[PageNo], entries: &[RunOfPages]) -> Vec<Listed> {
         let at_once = entries.len().div_ceil(pages.len().max(1));
         assert!(at_once <= RUNS_MAX, "the list has room for every run");
@@ -149,7 +155,7 @@ impl NewList {
         pages.collect()
     }
 
-    /// Whether it has many more pages than its runs take.
+    /// Returns whether the list has far more pages than its runs need.
     fn is_too_long(&self) -> bool {
         let count: usize = self.pages().map(|page| page.runs.len()).sum();
         self.pages().count() > 2 * pages_for(count) + PAGES_SPARE
@@ -159,19 +165,19 @@ impl NewList {
         self.made.iter().chain(&self.kept)
     }
 
-    /// The numbers of its pages.
+    /// Returns the numbers of the list's own pages.
     pub(super) fn numbers(&self) -> Vec<PageNo> {
         self.pages().map(|page| page.no).collect()
     }
 
-    /// Its pages, as the file will have them.
+    /// Returns the list's pages as they will be stored in the file.
     pub(super) fn into_pages(self) -> Vec<Listed> {
         let (mut pages, kept) = (self.made, self.kept);
         pages.extend(kept);
         pages
     }
 
-    /// The pages to be written, in the order of their numbers.
+    /// Returns the pages to write, sorted by page number.
     pub(super) fn content(&self, epoch: u64) -> Vec<(PageNo, Page)> {
         let numbers = self.numbers();
         let mut pages: Vec<_> = (0..)
@@ -192,14 +198,14 @@ impl NewList {
         pages
     }
 
-    /// Gives the pages back that were taken for the list.
+    /// Frees the pages that were allocated for the list.
     pub(super) fn give_back(self, store: &mut Store) {
         let made = self.made.into_iter();
         store.pages.free.extend(made.map(|page| page.no));
     }
 }
 
-/// How many pages so many runs take.
+/// Returns the number of list pages needed for the given number of runs.
 fn pages_for(runs: usize) -> usize {
     match runs {
         0..=RUNS_MAX => runs.min(1),
@@ -207,7 +213,7 @@ fn pages_for(runs: usize) -> usize {
     }
 }
 
-/// A page for the list.
+/// Allocates a page for the list.
 fn take(store: &mut Store) -> PageNo {
     store.pages.free.remove_min().unwrap_or_else(|| {
         let no = PageNo(store.tree.page_count);
@@ -216,14 +222,14 @@ fn take(store: &mut Store) -> PageNo {
     })
 }
 
-/// Whether the file ends with a page of the list that could stand elsewhere.
+/// Returns whether the file's last page is a list page that could be moved to an earlier free page.
 fn is_in_the_way(store: &Store) -> bool {
     let last = store.tree.page_count - 1;
     let has_room = store.pages.free.get_min().is_some_and(|no| no.0 < last);
     has_room && store.listed.iter().any(|page| page.no.0 == last)
 }
 
-/// All that is to be listed where nothing of the list before is kept.
+/// Returns all the runs to list when the whole list is rewritten.
 fn everything(store: &Store) -> Vec<RunOfPages> {
     let waiting = store.pages.waiting.iter().map(|page| page.no);
     let before = store.listed.iter().map(|page| page.no);
@@ -233,8 +239,8 @@ fn everything(store: &Store) -> Vec<RunOfPages> {
     runs(numbers.into_iter())
 }
 
-/// How many of the pages of the list before are written anew, and what the new ones list in their place, where `taken` are
-/// the new ones.
+/// Returns the number of old list pages that must be rewritten, and the runs to store in the pages
+/// that replace them. `taken` holds the replacement pages.
 fn changed(store: &Store, taken: &[PageNo]) -> (usize, Vec<RunOfPages>) {
     let list = &store.listed;
     let (mut stale, mut come, mut gone) = (0, Vec::new(), Vec::new());
@@ -252,7 +258,7 @@ fn changed(store: &Store, taken: &[PageNo]) -> (usize, Vec<RunOfPages>) {
     if store.is_planted(Planted::CowListsUsedPages) {
         gone.clear();
     }
-    // A first page with room takes what comes; before one without, another is put.
+    // New entries go into the first page if it has room. Otherwise a new page is prepended.
     let has_room = |page: &Listed| page.runs.len() + come.len() < RUNS_MAX;
     if stale == 0 && !come.is_empty() && list.first().is_some_and(has_room) {
         stale = 1;
@@ -267,8 +273,8 @@ fn changed(store: &Store, taken: &[PageNo]) -> (usize, Vec<RunOfPages>) {
     (stale, joined(entries))
 }
 
-/// Runs in ascending order without some pages of them, in ascending order too. A run may be as long as the file, so that nobody
-/// walks it.
+/// Removes the pages in `gone` from `runs`. Both must be in ascending order. A run can be as long
+/// as the file, so this function never iterates over a run's pages.
 fn without(runs: &[RunOfPages], gone: &[PageNo]) -> Vec<RunOfPages> {
     let mut left = Vec::with_capacity(runs.len() + gone.len());
     let mut gone = gone.iter().copied().peekable();
@@ -287,7 +293,7 @@ fn without(runs: &[RunOfPages], gone: &[PageNo]) -> Vec<RunOfPages> {
     left
 }
 
-/// The same pages in ascending order, in as few runs as can be.
+/// Sorts `runs` and merges adjacent ones.
 fn joined(mut runs: Vec<RunOfPages>) -> Vec<RunOfPages> {
     runs.sort_unstable();
     runs.dedup_by(|next, last| {

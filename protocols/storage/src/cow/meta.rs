@@ -1,4 +1,4 @@
-//! The meta pages and the seal: what a commit writes last.
+//! The meta pages and the seal, which a commit writes last.
 
 use seedbed_sim::Disk;
 
@@ -9,34 +9,34 @@ use crate::pages::meta::META_PAGES;
 use crate::pages::{PageNo, ReadPages, Root};
 use crate::{EngineError, Planted};
 
-/// What the header of the file says.
+/// The header fields that identify the engine's file.
 pub const COW_KIND: FileKind = FileKind {
     magic: *b"seedbcow",
     version: 1,
     name: "a copy-on-write B-tree",
 };
 
-/// Where the seal is.
+/// The page that holds the seal.
 pub(super) const SEAL_PAGE: PageNo = PageNo(META_PAGES);
-/// Pages of a file before the first of the tree.
+/// The number of pages in the file before the first tree page.
 pub(super) const FIRST_PAGES: u32 = META_PAGES + 1;
-/// Bytes of the seal.
+/// The size of the seal, in bytes.
 const SEAL_BYTES: usize = 32;
 
-/// What a commit leaves.
+/// The contents of a meta page, as written by a commit.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Meta {
     pub(super) number: u64,
-    /// Who reads the file as of this meta page holds this epoch.
+    /// The epoch that is held by anything that reads the file through this meta page.
     pub(super) epoch: u64,
     pub(super) batches: u64,
     pub(super) tree: Tree,
-    /// The pages of the list of free pages.
+    /// The pages of the free list.
     pub(super) list: Vec<PageNo>,
 }
 
 impl Meta {
-    /// The engine's own bytes of the meta page.
+    /// Encodes the engine-specific part of the meta page.
     pub(super) fn encode(&self) -> Vec<u8> {
         let mut own = Vec::with_capacity(64);
         for number in [
@@ -60,7 +60,7 @@ impl Meta {
         own
     }
 
-    /// What a meta page says, with the first page of its list alone.
+    /// Decodes a meta page. The result includes only the first page of its free list.
     pub(super) fn decode(number: u64, own: &[u8]) -> Self {
         let long = |at: usize| u64::from_le_bytes(own[at..at + 8].try_into().expect("eight bytes"));
         let short = |at: usize| u32::from_le_bytes(own[at..at + 4].try_into().expect("four bytes"));
@@ -87,7 +87,7 @@ impl Meta {
     }
 }
 
-/// The seal that says that the commit with this number is durable.
+/// Encodes the seal that marks the commit `number` as durable.
 pub(super) fn seal(number: u64) -> [u8; SEAL_BYTES] {
     let mut bytes = [0; SEAL_BYTES];
     bytes[..FILE_HEADER_BYTES as usize].copy_from_slice(&file_header(&COW_KIND));
@@ -97,7 +97,7 @@ pub(super) fn seal(number: u64) -> [u8; SEAL_BYTES] {
     bytes
 }
 
-/// The number in the seal; `None`: it is torn, or damaged.
+/// Reads the commit number from the seal, or returns `None` if the seal is torn or corrupt.
 pub(super) fn read_seal(
     disk: &mut dyn Disk,
     file: &mut PageFile,
@@ -110,7 +110,8 @@ pub(super) fn read_seal(
     Ok(whole.then(number))
 }
 
-/// Whether the meta page that is in force is to be overwritten: a bug.
+/// Returns the number of the next meta page. With a planted bug, the number is chosen so that the
+/// current meta page is overwritten.
 pub(super) fn next_number(store: &Store) -> u64 {
     if store.is_planted(Planted::CowOverwritesMeta) {
         return store.meta.number + 2;

@@ -1,31 +1,35 @@
-//! The copy-on-write B-tree: a page that is in use is never changed.
+//! The copy-on-write B-tree, which never modifies a page that is in use.
 //!
-//! The rival of the [page B-tree](super::btree), with the same [pages](super::pages). Instead of a log that mends pages which
-//! a crash has torn, it leaves every page alone that anybody may still need: a write copies the leaf to a free page, and
-//! its parent, which must point to the copy, and so on up to the root. The old root still leads to the old tree, whole.
-//! A commit is one small write: the **meta page** that says which root holds. LMDB is built so (Chu, *MDB: A
-//! Memory-Mapped Database*, 2011), and redb; the idea goes back to System R's shadow pages.
+//! This is the alternative to the [page B-tree](super::btree), and uses the same
+//! [pages](super::pages). Instead of repairing torn pages from a log, it never overwrites a page
+//! that may still be needed. A write copies the leaf to a free page, then copies its parent so that
+//! it points to the copy, and so on up to the root. The old root still leads to the complete old
+//! tree. A commit is a single small write of the **meta page**, which identifies the current root.
+//! LMDB (Chu, *MDB: A Memory-Mapped Database*, 2011) and redb are built this way, and the idea goes
+//! back to System R's shadow pages.
 //!
 //! ```text
 //!            meta n−1      meta n
 //!               │             │
-//!             root          root'        copied, like every page on the way to the change
+//!             root          root'        copied, like every page on the path to the change
 //!             /   \         /   \
-//!         inner   inner ◄──┘   inner'    what was not changed is shared
+//!         inner   inner ◄──┘   inner'    unchanged pages are shared
 //!                 / \           /  \
 //!             leaf   leaf   leaf    leaf'
 //! ```
 //!
-//! What follows from that: recovery is nothing but reading a meta page. A snapshot costs nothing to take: it is a root. Reads
-//! of it go on while writes copy pages beside it. There is no log, hence no log shipping ([`Engine::log_since`] refuses),
-//! and no checkpoint. In exchange each commit writes whole pages, a page of each level at least, however small the change;
-//! and what was freed must wait until nobody needs it.
+//! As a result, recovery only has to read a meta page. A snapshot is just a root, so taking one is
+//! free, and it stays readable while writes copy pages. There is no log, so there are no
+//! checkpoints and no log shipping ([`Engine::log_since`] returns an error). In exchange, each
+//! commit writes at least one whole page per level, however small the change, and freed pages
+//! cannot be reused until nothing refers to them.
 //!
-//! # The file
+//! # File format
 //!
-//! One file, `PREFIXengine.cow`, magic `seedbcow`, version 1: two meta pages, a page with the seal, and the pages of the
-//! tree, its chains, and the lists of free pages. Behind the 32 bytes that the [chapter on pages](super::pages) shows, a
-//! meta page has
+//! The engine uses one file, `PREFIXengine.cow`, with the magic string `seedbcow` and version 1. It
+//! holds two meta pages, a page with the seal, and the pages of the tree, its chains and the free
+//! lists. After the 32-byte header described in the [`pages` module](super::pages), a meta page has
+//! these fields:
 //!
 //! ```text
 //!   0..8    epoch u64               24..32  bytes of keys and values u64     40..44  pages of the file u32
@@ -33,40 +37,47 @@
 //!   16..24  keys u64                36..40  height u32                               of free pages u32; 0: none
 //! ```
 //!
-//! and the seal, at the beginning of page 2: the 16 bytes of a file header, CRC of bytes 20..32 (u32), 4 zeros, number of
-//! a commit (u64). A page of a list has runs: first page u32, count u32. `commit.rs` has the order of writes; `free.rs` says
-//! when a page is free.
+//! The seal is at the start of page 2. It consists of a 16-byte file header, the CRC of bytes
+//! 20..32 (u32), 4 zero bytes and a commit number (u64). A free-list page holds runs of pages, each
+//! stored as the first page (u32) and a count (u32). See `commit.rs` for the order of writes and
+//! `free.rs` for when a page becomes free.
 //!
 //! # Invariants
 //!
-//! - A page is changed in place only in the epoch in which it was made, when no snapshot and no meta page can refer to it.
-//! - A page is used again only when neither meta page and no snapshot needs it. (`verify` walks all these trees.)
-//! - Order of durability: pages and list · meta page · seal. The slot that is overwritten is the older one's.
-//! - There are no sibling links: a link would have to change whenever the sibling is copied, and so on through all leaves.
-//!   A scan remembers its way down instead.
+//! - A page is modified in place only in the epoch in which it was created, when no snapshot or
+//!   meta page can refer to it.
+//! - A page is reused only when neither meta page nor any snapshot needs it. `verify` walks all of
+//!   these trees.
+//! - The pages and the free list become durable first, then the meta page, then the seal. A commit
+//!   overwrites the older of the two meta pages.
+//! - There are no sibling links, because copying one leaf would then require copying its neighbour,
+//!   and so on through all leaves. A scan remembers its path from the root instead.
 //!
-//! A salvage reads everything, and if anything is damaged writes a new file of the rows that are left (`salvage.rs`).
+//! A salvage reads everything and, if it finds damage, writes the remaining rows to a new file (see
+//! `salvage.rs`).
 //!
-//! What is not noticed: a page that the disk said it wrote and did not, so that an older one with its own good checksum
-//! stands there. Whoever wants to notice keeps a checksum of each page in its parent, as redb and ZFS do.
+//! The engine does not detect lost writes, in which the disk acknowledges a page write but keeps
+//! the older page with its valid checksum. Detecting them requires storing each page's checksum in
+//! its parent, as redb and ZFS do.
 //!
-//! # What it costs
+//! # Costs
 //!
 //! | operation | disk | memory |
 //! |---|---|---|
-//! | write | nothing until a sync | a copy of each page it changes, and of those above it |
-//! | sync | every page that was changed, once; what has changed of the list of free pages; two syncs | |
+//! | write | nothing until a sync | a copy of each changed page and of its ancestors |
+//! | sync | one write of each changed page, the changed part of the free list, and two syncs | |
 //! | get, scan | as in the page B-tree | the pool |
-//! | open | meta pages, seal, list of free pages | the numbers of the free pages |
-//! | snapshot | pages that it needs are not used again: the file grows | |
+//! | open | the meta pages, the seal and the free list | the numbers of the free pages |
+//! | snapshot | its pages cannot be reused, so the file grows | |
 //!
-//! What was not synced is in memory alone, and gone when the process ends, crash or no crash. And since a meta page must not
-//! refer to pages that are not durable, a sync is a commit with two syncs whatever
-//! [durability](super::EngineOptions::durability) was chosen.
+//! Unsynced writes exist only in memory and are lost when the process ends, even without a crash. A
+//! meta page must not refer to pages that are not durable, so a sync is always a commit with two
+//! disk syncs, regardless of the [durability](super::EngineOptions::durability) setting.
 //!
-//! A commit writes the part of the list of free pages that has changed (`list.rs`); LMDB keeps it in a tree of its own.
-//! [`maintain`](super::Engine::maintain) cuts free pages off the end of the file; [`compact`](super::Engine::compact) writes the tree to
-//! a new one where many are free (`compact.rs`), as `mdb_copy -c` does for LMDB.
+//! A commit writes only the changed part of the free list (see `list.rs`), whereas LMDB keeps the
+//! list in a separate tree. [`maintain`](super::Engine::maintain) truncates free pages at the end
+//! of the file. If many pages are free, [`compact`](super::Engine::compact) rewrites the tree to a
+//! new file (see `compact.rs`), as `mdb_copy -c` does for LMDB.
 
 mod commit;
 mod compact;
@@ -92,12 +103,13 @@ use super::{
 pub use self::meta::COW_KIND;
 pub(crate) use self::salvage::salvage;
 
-/// How a copy-on-write B-tree goes about its work.
+/// The tuning options of a copy-on-write B-tree.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct CowOptions {
-    /// The most pages of 4,096 bytes that are kept in memory, but for those that one batch changes.
+    /// The maximum number of 4,096-byte pages kept in memory. The pages changed by a single batch
+    /// can exceed this limit.
     pub pool_pages: usize,
-    /// How full a bulk load makes its pages, in percent.
+    /// The percentage to which a bulk load fills pages.
     pub bulk_fill_percent: u8,
 }
 
@@ -110,14 +122,14 @@ impl Default for CowOptions {
     }
 }
 
-/// What a snapshot stands for.
+/// The state of the tree that a snapshot refers to.
 #[derive(Clone, Copy, Debug)]
 struct Frozen {
     root: Root,
     epoch: u64,
 }
 
-/// The copy-on-write B-tree engine. See the [module](self).
+/// The copy-on-write B-tree engine. See the [module](self) documentation.
 #[derive(Clone, Debug)]
 pub struct CowEngine {
     store: Store,
@@ -127,7 +139,8 @@ pub struct CowEngine {
 }
 
 impl CowEngine {
-    /// Opens the engine's file, or makes it. All that was found is durable when this returns.
+    /// Opens or creates the engine's file. All recovered data is durable when this function
+    /// returns.
     pub fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
@@ -142,10 +155,12 @@ impl CowEngine {
         Ok((engine, recovery))
     }
 
-    /// Fills the empty engine with rows whose keys ascend: from the leaves up, each page written once. Counts as one batch.
+    /// Fills an empty engine with rows in ascending key order. The tree is built from the leaves
+    /// up, and each page is written once. The load counts as one batch.
     ///
     /// # Errors
-    /// [`EngineError::BulkLoad`] if it is not empty, or keys do not ascend; nothing is changed then.
+    /// Returns [`EngineError::BulkLoad`] and leaves the engine unchanged if the engine is not empty
+    /// or the keys are not ascending.
     pub fn bulk_load(
         &mut self,
         disk: &mut dyn Disk,
@@ -180,7 +195,7 @@ impl CowEngine {
         Ok(self.store.positions.end())
     }
 
-    /// The root from which to read.
+    /// Returns the root of the given snapshot, or the current root.
     fn root(&self, at: Option<SnapshotId>) -> Result<Root, EngineError> {
         self.store.check_poison()?;
         match at {
@@ -248,7 +263,8 @@ impl Engine for CowEngine {
         self.store.sync(disk)
     }
 
-    /// The pages are synced before this returns; only the meta page is under way then.
+    /// Starts a commit. The pages are synced before this method returns, and only the meta page's
+    /// sync completes later.
     fn sync_later(&mut self, disk: &mut dyn Disk) -> Result<Option<SyncTicket>, EngineError> {
         self.store.check_poison()?;
         if self.store.options.durability == Durability::Never {
@@ -283,14 +299,15 @@ impl Engine for CowEngine {
         self.store.release();
     }
 
-    /// Cuts free pages off the end of the file.
+    /// Truncates free pages at the end of the file.
     fn maintain(&mut self, disk: &mut dyn Disk, _: u64) -> Result<Progress, EngineError> {
         self.store.check_poison()?;
         self.store.cut_off(disk)?;
         Ok(Progress::IDLE)
     }
 
-    /// Cuts off the end, or writes a new file where many pages are free. All that was written is durable then.
+    /// Truncates the file, or rewrites it if many pages are free. All writes are durable
+    /// afterwards.
     fn compact(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {
         self.store.check_poison()?;
         let moved = |store: &Store| store.file.read_bytes + store.file.written_bytes;

@@ -1,8 +1,10 @@
-//! Salvage: the rows of the newest tree that can be found.
+//! Salvage for the copy-on-write B-tree, which recovers the rows of the newest tree that can be
+//! found.
 //!
-//! Every commit that changes a row writes the root anew. So where the newest meta page is damaged, its root is the page of the newest
-//! epoch that stands highest: if all pages below it are there, that is the tree. Else it is the one of the commit before, whose pages
-//! nobody has written over. If neither is known, all leaves are looked at.
+//! Every commit that changes a row writes a new root. If the newest meta page is damaged, the root
+//! that it pointed to must therefore be the highest-level page of the newest epoch. That tree is
+//! used if all of its pages are intact. Otherwise the previous commit's tree is used, since its
+//! pages have not been overwritten. If neither root is known, all leaves are scanned.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,12 +21,13 @@ use crate::pages::{Kind, PAGE_BYTES, PageNo, Root, meta};
 use crate::salvage::{Salvage, apply};
 use crate::{EngineError, EngineOptions, Recovery, Row};
 
-/// Hands on every row that can be read.
+/// Reports every readable row.
 pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<(), EngineError> {
     read(salvage).map(|_| ())
 }
 
-/// The same. Returns the number of batches that there were at least.
+/// Reports every readable row, and returns a lower bound on the number of batches that were
+/// written.
 fn read(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
     let name = salvage.name("engine.cow");
     let planted = salvage.options.planted;
@@ -85,7 +88,8 @@ fn read(salvage: &mut Salvage<'_>) -> Result<u64, EngineError> {
     Ok(batches)
 }
 
-/// The highest page of the newest epoch, if it stands as high as the root of the tree before.
+/// Returns the highest-level page of the newest epoch, if its level is at least that of the
+/// previous tree's root.
 fn newest_root(
     pages: &mut Damaged,
     disk: &mut dyn Disk,
@@ -107,8 +111,9 @@ fn newest_root(
     Ok(root.filter(|root| older.is_none_or(|older| root.height >= older.height)))
 }
 
-/// Makes a new file of the rows that are left, in the place of the damaged one, and opens it. A crash before the new file gets its name
-/// leaves the damaged one as it was, a crash after it the new one.
+/// Replaces the damaged file with a new file that contains the remaining rows, and opens it. A
+/// crash before the new file is renamed leaves the damaged file unchanged, and a crash afterwards
+/// leaves the new one.
 pub(super) fn in_place(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -136,7 +141,7 @@ pub(super) fn in_place(
     Ok((store, recovery))
 }
 
-/// Writes the file of a tree with these rows.
+/// Writes the file of a tree that contains `rows`.
 fn write_anew(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -152,7 +157,7 @@ fn write_anew(
     Ok(())
 }
 
-/// Writes what a new file begins with, and makes all of it durable.
+/// Writes the initial pages of a new file, and makes the whole file durable.
 pub(super) fn write_metas(
     disk: &mut dyn Disk,
     file: &mut PageFile,

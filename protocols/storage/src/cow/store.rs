@@ -1,4 +1,4 @@
-//! The pages of the tree: in the pool, in the file, and free.
+//! Manages the tree's pages, which may be in the pool, in the file or free.
 
 use seedbed_sim::{Disk, DiskError, SyncTicket};
 
@@ -14,66 +14,69 @@ use crate::pages::{PAGE_BYTES, Page, PageNo, PageRef, ReadPages, Root, Touch, Wr
 use crate::positions::Positions;
 use crate::{Durability, EngineError, EngineOptions, Planted};
 
-/// The tree besides its pages.
+/// The state of the tree, apart from its pages.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Tree {
     pub(super) root: Root,
-    /// Pages of the file, meta pages and seal included.
+    /// The number of pages in the file, including the meta pages and the seal.
     pub(super) page_count: u32,
     pub(super) keys: u64,
-    /// Bytes of keys and values.
+    /// The total size of the keys and values, in bytes.
     pub(super) live_bytes: u64,
 }
 
-/// What the file holds in the place of the meta page that is not in force.
+/// The state of the inactive meta page in the file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum OtherMeta {
-    /// The one before.
+    /// The slot holds the previous meta page.
     Whole,
-    /// Nothing: a crash has torn it.
+    /// The slot was torn by a crash.
     Torn,
-    /// Whatever a write has left that failed: the one before, nothing, or that of a commit that was given up.
+    /// A write to the slot failed. It may hold the previous meta page, torn data, or the meta page
+    /// of an abandoned commit.
     Unknown,
 }
 
-/// See the [module](self).
+/// The page store of a copy-on-write B-tree. See the [module](self) documentation.
 #[derive(Clone, Debug)]
 pub(super) struct Store {
     pub(super) options: EngineOptions,
     pub(super) file: PageFile,
     pub(super) pool: Pool,
     pub(super) tree: Tree,
-    /// Pages that were made in this epoch are changed in place; nobody else looks at them.
+    /// The current epoch. Pages created in it are modified in place, because no snapshot or meta
+    /// page refers to them.
     pub(super) epoch: u64,
     pub(super) pages: FreePages,
-    /// The list of free pages of the newest meta page.
+    /// The free list of the newest meta page.
     pub(super) listed: Vec<Listed>,
-    /// The newest meta page, and the one before where it is whole.
+    /// The newest meta page. `meta_before` holds the previous one if it is intact.
     pub(super) meta: Meta,
     pub(super) meta_before: Option<Meta>,
-    /// The meta page that is not in force.
+    /// The state of the inactive meta page.
     pub(super) other_meta: OtherMeta,
-    /// The sync that makes the newest commit durable, while it is under way.
+    /// The ticket of the sync that will make the newest commit durable, if that sync is still in
+    /// progress.
     pub(super) under_way: Option<SyncTicket>,
-    /// The commit that the seal says is durable; `None`: it may be torn.
+    /// The commit that the seal marks as durable, or `None` if the seal may be torn.
     pub(super) sealed: Option<u64>,
-    /// Epochs that snapshots hold, ascending.
+    /// The epochs held by snapshots, in ascending order.
     pub(super) held: Vec<u64>,
-    /// In batches.
+    /// The written and durable positions, measured in batches.
     pub(super) positions: Positions,
-    /// Whether anything was changed since the newest meta page.
+    /// Whether anything has changed since the newest meta page was written.
     pub(super) is_dirty: bool,
     pub(super) poisoned: bool,
     batch: Batch,
 }
 
-/// What a batch has done so far.
+/// The work that the current batch has done so far.
 #[derive(Clone, Debug, Default)]
 struct Batch {
-    /// As it was before.
+    /// The state of the tree before the batch.
     tree: Tree,
     changes: usize,
-    /// Pages that were taken, and those that were given back, in their order.
+    /// The pages that the batch has allocated or freed, in order.
     moved: Vec<(PageNo, bool)>,
     undo: Undo,
 }
@@ -112,7 +115,7 @@ impl Store {
         Ok(())
     }
 
-    /// Whether the error leaves it unknown what the disk holds.
+    /// Poisons the store if `error` leaves the on-disk state unknown, and returns the error.
     pub(super) fn noted(&mut self, error: EngineError) -> EngineError {
         self.poisoned |= error.poisons();
         error
@@ -131,14 +134,14 @@ impl Store {
         Ok(self.pool.insert(no, page, false))
     }
 
-    /// Makes room for one more page, if that can be done. No meta page refers to a dirty page yet, so that it may be
-    /// written at any time.
+    /// Tries to make room in the pool for one more page. No meta page refers to a dirty page yet,
+    /// so dirty pages can be written at any time.
     fn make_room(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let capacity = self.settings().pool_pages;
         while let Room::AfterWriting(pages) = self.pool.make_room(capacity) {
             match self.write_pages(disk, &pages) {
                 Ok(()) => {}
-                // A disk without room leaves the pool too large, and nothing else is wrong.
+                // If the disk is full, the pool simply stays too large.
                 Err(EngineError::Disk(DiskError::Full(_) | DiskError::Write { .. })) => break,
                 Err(error) => return Err(error),
             }
@@ -158,7 +161,7 @@ impl Store {
         Ok(())
     }
 
-    /// Writes all pages that the file does not have.
+    /// Writes all dirty pages to the file.
     pub(super) fn write_dirty(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         for numbers in self.pool.dirty().chunks(WRITE_BACK_PAGES) {
             let frames = numbers.iter().filter_map(|no| self.pool.peek(*no));
@@ -170,14 +173,14 @@ impl Store {
         Ok(())
     }
 
-    /// A batch begins.
+    /// Begins a batch.
     pub(super) fn begin(&mut self) {
         self.batch.tree = self.tree;
         self.batch.changes = self.pages.noted();
         self.batch.moved.clear();
     }
 
-    /// The batch has failed: everything is as it was.
+    /// Undoes all changes of a failed batch.
     pub(super) fn roll_back(&mut self) {
         self.tree = self.batch.tree;
         if let Some(changes) = &mut self.pages.changes {
@@ -190,14 +193,15 @@ impl Store {
             } else if pages.waiting.last().is_some_and(|page| page.no == no) {
                 pages.waiting.pop();
             } else {
-                // It was free at once, or has stopped waiting since.
+                // The page is not on the waiting list, because it either became free immediately or
+                // has been released since.
                 pages.free.remove(&no);
             }
         }
         self.batch.undo.roll_back(&mut self.pool);
     }
 
-    /// The batch has happened; if it must be durable at once, that is a part of it.
+    /// Completes a batch. If every write must be durable, the sync is part of the batch.
     pub(super) fn settle(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let touched = self.batch.undo.settle(&mut self.pool);
         let was_dirty = std::mem::replace(&mut self.is_dirty, true);
@@ -215,7 +219,7 @@ impl Store {
         synced
     }
 
-    /// The epochs that snapshots and meta pages hold, ascending.
+    /// Returns the epochs held by snapshots and meta pages, in ascending order.
     pub(super) fn epochs_held(&self) -> Vec<u64> {
         let metas = [Some(&self.meta), self.meta_before.as_ref()];
         let mut held: Vec<u64> = metas.into_iter().flatten().map(|meta| meta.epoch).collect();
@@ -229,13 +233,13 @@ impl Store {
         held
     }
 
-    /// Lets pages go that nobody needs any more.
+    /// Frees the waiting pages that are no longer needed.
     pub(super) fn release(&mut self) {
         let held = self.epochs_held();
         self.pages.release(&held);
     }
 
-    /// Bytes of memory that pages take.
+    /// Returns the memory used by pages, in bytes.
     pub(super) fn memory_bytes(&self) -> u64 {
         let pages = self.pool.len() * (PAGE_BYTES + size_of::<Frame>());
         let free = self.pages.free.len() * size_of::<PageNo>();
@@ -276,7 +280,8 @@ impl WritePages for Store {
         self.tree.root = root;
     }
 
-    /// A page of this epoch is the tree's own; of an older one a copy is made.
+    /// Returns a writable version of a page. A page from the current epoch is used directly,
+    /// whereas an older page is copied.
     fn own(&mut self, disk: &mut dyn Disk, no: PageNo) -> Result<PageNo, EngineError> {
         let page = self.page(disk, no)?;
         if page.lsn() == self.epoch {

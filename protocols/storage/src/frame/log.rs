@@ -16,13 +16,15 @@ use super::{
 };
 use crate::{EngineError, Planted};
 
-/// Syncs under way whose extent is remembered. Of more than that the oldest are forgotten, which is safe: less is
-/// known to be durable than is.
+/// The maximum number of pending syncs that are tracked. Beyond this limit, the oldest are
+/// forgotten. This is safe, because it can only cause the log to underestimate how much data is
+/// durable.
 const PENDING_SYNCS_MAX: usize = 256;
 
-/// A file of frames. See the [module](super) for its bytes and its promises.
+/// A file of frames. See the [module](super) documentation for its format and guarantees.
 ///
-/// Offsets are bytes from the file's beginning. The disk is an argument of every call and must be the same each time.
+/// Offsets are in bytes from the start of the file. Methods take the disk as an argument, and must
+/// always be given the same disk.
 #[derive(Debug)]
 pub struct FrameLog {
     name: Arc<str>,
@@ -31,18 +33,18 @@ pub struct FrameLog {
     /// The end of the last frame that has a payload.
     data_end: u64,
     durable: u64,
-    /// Syncs under way, oldest first, each with what it covers.
+    /// The pending syncs, oldest first, each with the end of the data that it covers.
     pending: VecDeque<(SyncTicket, u64)>,
     poisoned: bool,
     planted: Planted,
     written_bytes: u64,
-    /// The frame being built. Kept for its capacity.
+    /// The buffer for the frame being built, reused to avoid allocations.
     buffer: Vec<u8>,
     window: Window,
 }
 
 impl Clone for FrameLog {
-    /// A copy for a fork of the world; what is in the buffers is worth nothing to it.
+    /// Clones the log for a fork of the simulation. The contents of the buffers are not needed.
     fn clone(&self) -> Self {
         Self {
             name: self.name.clone(),
@@ -61,11 +63,12 @@ impl Clone for FrameLog {
 }
 
 impl FrameLog {
-    /// Opens the file `name`, or makes it, and hands every payload in it to `on_frame` in order, with the offset of
-    /// its frame. `on_frame` may refuse a payload by saying what is wrong with it, which is then corruption.
+    /// Opens or creates the file `name`, and passes each payload to `on_frame` in order, with the
+    /// offset of its frame. `on_frame` can reject a payload by returning a description of the
+    /// problem, which is then reported as corruption.
     ///
-    /// All that was found is durable when this returns (of a frozen file: unless it was salvaged, until the caller has synced
-    /// the directory).
+    /// All recovered data is durable when this function returns. The exception is a frozen file
+    /// that was salvaged, which is durable only after the caller has synced the directory.
     pub fn open<'a>(
         disk: &'a mut dyn Disk,
         name: &'a str,
@@ -90,7 +93,7 @@ impl FrameLog {
             on_frame,
         }
         .run()?;
-        // What was frozen was durable before it got its name.
+        // A frozen file was made durable before it was given its final name.
         if options.bad_end == BadEnd::IsTorn {
             disk.sync(found.file)?;
             if options.planted != Planted::SkipsDirectorySync {
@@ -111,8 +114,9 @@ impl FrameLog {
         Ok((log, report))
     }
 
-    /// Makes the file `name` under its name in the making, with nothing but its header, for [`FrameLog::publish`] to give
-    /// it its name. What an earlier attempt has left is removed.
+    /// Creates a file that contains only its header, under the temporary name for `name`.
+    /// [`FrameLog::publish`] later gives it its final name. Any file left by an earlier attempt is
+    /// removed.
     pub fn create_unpublished(
         disk: &mut dyn Disk,
         name: &str,
@@ -123,33 +127,35 @@ impl FrameLog {
         Ok(Self::at(file, name, FILE_HEADER_BYTES, options.into()))
     }
 
-    /// Makes a file in the making durable and gives it its name, in the place of the file that has it now, if there is
-    /// one. That it has the name is not durable until the caller has synced the directory. Nothing may be appended any more.
+    /// Makes an unpublished file durable and renames it to its final name, replacing any existing
+    /// file. The rename is not durable until the caller syncs the directory. Nothing may be
+    /// appended afterwards.
     pub fn publish(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.freeze(disk)?;
         disk.rename(&name_in_the_making(&self.name), &self.name)?;
         Ok(())
     }
 
-    /// Gives a file in the making its name, and leaves it to the operating system when it becomes durable: a crash may leave
-    /// any part of it. For files that are of use and not needed. Nothing may be appended any more.
+    /// Renames an unpublished file to its final name without syncing it, so any part of the file
+    /// may be lost in a crash. This suits files that are useful but not required. Nothing may be
+    /// appended afterwards.
     pub fn publish_unsynced(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.check_poison()?;
         disk.rename(&name_in_the_making(&self.name), &self.name)?;
         Ok(())
     }
 
-    /// Gives up a file in the making. The disk has refused something already: what it refuses now is left lying, and is in
-    /// nobody's way.
+    /// Closes and removes an unpublished file after a disk error. Further errors are ignored,
+    /// because a leftover file is harmless.
     pub fn abandon(self, disk: &mut dyn Disk) {
         let _ = disk.close(self.file);
         let _ = disk.remove(&name_in_the_making(&self.name));
     }
 
-    /// Opens a file that was frozen or published and is `end` bytes long, without reading its frames.
+    /// Opens a frozen or published file of `end` bytes without reading its frames.
     ///
     /// # Errors
-    /// [`EngineError::Corrupt`] when it has another length.
+    /// Returns [`EngineError::Corrupt`] if the file has a different length.
     pub fn open_frozen(
         disk: &mut dyn Disk,
         name: &str,
@@ -172,7 +178,7 @@ impl FrameLog {
         Ok(log)
     }
 
-    /// A log of `end` bytes, all of them durable.
+    /// Creates the state of a log of `end` bytes, all of which are durable.
     fn at(file: FileHandle, name: &str, end: u64, options: FrameOptions) -> Self {
         Self {
             name: name.into(),
@@ -189,8 +195,8 @@ impl FrameLog {
         }
     }
 
-    /// Makes all frames so far durable, to the last byte of the file: there is no mark behind them. Nothing may be
-    /// appended any more.
+    /// Makes the whole file durable without appending a durability mark. Nothing may be appended
+    /// afterwards.
     pub fn freeze(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.check_poison()?;
         disk.sync(self.file)
@@ -199,19 +205,19 @@ impl FrameLog {
         Ok(())
     }
 
-    /// Gives the file's handle back.
+    /// Closes the file.
     pub fn close(self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         Ok(disk.close(self.file)?)
     }
 
-    /// Lets go of the buffers, which the next use makes again.
+    /// Frees the buffers. They are allocated again on the next use.
     pub fn shrink(&mut self) {
         self.buffer = Vec::new();
         self.window.shrink();
     }
 
-    /// Fills `buffer` with bytes of the file from `offset`, in one read and unchecked. Returns how many there were: fewer
-    /// if the file ends before.
+    /// Fills `buffer` from `offset` with a single read, without verifying checksums. Returns the
+    /// number of bytes read, which is smaller if the file ends first.
     pub fn read_raw(
         &mut self,
         disk: &mut dyn Disk,
@@ -229,8 +235,9 @@ impl FrameLog {
         self.append_with(disk, |out| out.extend_from_slice(payload))
     }
 
-    /// Appends one frame, whose payload `fill` pushes to the buffer it gets (and must leave what is there), and returns
-    /// the offset where the frame begins. An empty payload is legal, but reading passes over it.
+    /// Appends one frame and returns its offset. `fill` appends the payload to the buffer that it
+    /// receives, and must not modify the existing contents. An empty payload is allowed, but is
+    /// skipped when reading.
     pub fn append_with(
         &mut self,
         disk: &mut dyn Disk,
@@ -248,7 +255,7 @@ impl FrameLog {
         Ok(offset)
     }
 
-    /// Makes all frames so far durable, and waits for it.
+    /// Makes all frames durable, and blocks until they are.
     pub fn sync(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.check_poison()?;
         if self.data_end <= self.durable {
@@ -262,8 +269,8 @@ impl FrameLog {
         self.mark(disk)
     }
 
-    /// Begins to make all frames so far durable; `None` if they are already. When the host brings the ticket back,
-    /// tell [`FrameLog::on_synced`].
+    /// Starts making all frames durable, or returns `None` if they already are. Call
+    /// [`FrameLog::on_synced`] when the host returns the ticket.
     pub fn sync_later(&mut self, disk: &mut dyn Disk) -> Result<Option<SyncTicket>, EngineError> {
         self.check_poison()?;
         if self.data_end <= self.durable {
@@ -279,8 +286,8 @@ impl FrameLog {
         Ok(Some(ticket))
     }
 
-    /// A sync that [`FrameLog::sync_later`] began is done. Returns how many bytes of the file are now known to be
-    /// durable; a ticket of another file changes nothing.
+    /// Handles the completion of a sync started by [`FrameLog::sync_later`], and returns the number
+    /// of bytes now known to be durable. A ticket for another file has no effect.
     pub fn on_synced(&mut self, ticket: SyncTicket) -> u64 {
         let covered = self.pending.iter().find(|(known, _)| *known == ticket);
         if let Some(&(_, covered)) = covered {
@@ -291,9 +298,11 @@ impl FrameLog {
         self.durable
     }
 
-    /// Writes down how much is durable, if no frame says so yet, by a frame without payload: the proof that damage
-    /// before it is not a torn tail. [`FrameLog::sync`] and opening do it; after [`FrameLog::on_synced`] the next frame
-    /// says it, so a call is worth its cost only when none is to follow soon.
+    /// Appends a mark, which is a frame without a payload that records how much of the file is
+    /// durable. Does nothing if a frame already records this. The mark proves that any damage
+    /// before it is not a torn tail. [`FrameLog::sync`] appends a mark automatically, as does
+    /// opening the file. After [`FrameLog::on_synced`], the next frame records the same
+    /// information, so calling this method is worthwhile only if no frame will follow soon.
     pub fn mark(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.check_poison()?;
         if self.durable < self.data_end || self.end > self.data_end {
@@ -301,14 +310,14 @@ impl FrameLog {
         }
         begin_frame(&mut self.buffer);
         match self.append_buffer(disk) {
-            // A full disk takes no mark. What the mark would have said stays true.
+            // The mark cannot be written to a full disk, but the data is still durable.
             Ok(_) | Err(EngineError::Disk(DiskError::Full(_) | DiskError::Write { .. })) => Ok(()),
             Err(error) => Err(error),
         }
     }
 
-    /// Cuts the file to `end`, which must be the offset of a frame or the end of the file, and syncs, so that what
-    /// was cut off can't come back between frames appended later.
+    /// Truncates the file to `end`, which must be the offset of a frame or the end of the file. The
+    /// file is then synced, so that the removed data cannot reappear between frames appended later.
     pub fn truncate(&mut self, disk: &mut dyn Disk, end: u64) -> Result<(), EngineError> {
         self.check_poison()?;
         assert!(
@@ -319,7 +328,7 @@ impl FrameLog {
         self.cut(disk, end)
     }
 
-    /// The payload of the frame that begins at `offset`.
+    /// Reads the payload of the frame that begins at `offset`.
     pub fn read(&mut self, disk: &mut dyn Disk, offset: u64) -> Result<Bytes, EngineError> {
         self.check_poison()?;
         self.window.reset();
@@ -327,7 +336,8 @@ impl FrameLog {
         Ok(Bytes::copy_from_slice(payload_of(frame)))
     }
 
-    /// Walks the frames from the one that begins at `from` to the end of the file, until `on_frame` breaks.
+    /// Visits each frame from offset `from` to the end of the file. Stops early if `on_frame`
+    /// breaks.
     pub fn walk<T>(
         &mut self,
         disk: &mut dyn Disk,
@@ -350,7 +360,8 @@ impl FrameLog {
         Ok(None)
     }
 
-    /// Walks the frames backwards from the one that ends at `end` to the first, until `on_frame` breaks.
+    /// Visits the frames in reverse order, from the frame that ends at `end` back to the start of
+    /// the file. Stops early if `on_frame` breaks.
     pub fn walk_back<T>(
         &mut self,
         disk: &mut dyn Disk,
@@ -372,8 +383,9 @@ impl FrameLog {
         Ok(None)
     }
 
-    /// Makes the same reads as a [`walk_back`](Self::walk_back) over the intact frames in `walked`, without looking at their bytes.
-    /// `frame_around` returns the extent of the frame that contains an offset.
+    /// Performs the same reads as a [`walk_back`](Self::walk_back) over the intact frames in
+    /// `walked`, without examining their bytes. `frame_around` returns the extent of the frame that
+    /// contains an offset.
     pub(crate) fn skip_back(
         &mut self,
         disk: &mut dyn Disk,
@@ -385,7 +397,7 @@ impl FrameLog {
         window.reset();
         let mut held_from = walked.end;
         while held_from > walked.start {
-            // Only a frame that the window does not hold completely causes a read.
+            // A frame causes a disk read only if part of it lies outside the buffered window.
             let frame = frame_around(held_from - 1);
             window.skip_back(disk, file, frame.end - TRAILER_BYTES as u64, TRAILER_BYTES)?;
             let frame_bytes = (frame.end - frame.start) as usize;
@@ -394,12 +406,13 @@ impl FrameLog {
         Ok(())
     }
 
-    /// The [revision](Disk::revision) of the file.
+    /// Returns the [revision](Disk::revision) of the file.
     pub(crate) fn revision(&self, disk: &dyn Disk) -> Option<u64> {
         disk.revision(self.file)
     }
 
-    /// The payload of the frame at `at`, [at no cost](Disk::peek_at); `None` if no intact frame begins there.
+    /// Returns the payload of the frame at `at` [without any simulated cost](Disk::peek_at), or
+    /// `None` if no intact frame begins there.
     pub(crate) fn peek<'a>(
         &self,
         disk: &dyn Disk,
@@ -415,14 +428,16 @@ impl FrameLog {
         (is_complete && is_whole(frame, at, Planted::default())).then(|| payload_of(frame))
     }
 
-    /// Bytes of the file, [at no cost](Disk::peek_at) and unchecked.
+    /// Returns bytes of the file [without any simulated cost](Disk::peek_at) and without verifying
+    /// them.
     pub(crate) fn peek_bytes(&self, disk: &dyn Disk, extent: Range<u64>) -> Bytes {
         let mut bytes = vec![0; (extent.end - extent.start) as usize];
         disk.peek_at(self.file, extent.start, &mut bytes);
         bytes.into()
     }
 
-    /// Reads the whole file and checks every frame, and with `on_frame` every payload.
+    /// Reads the whole file, verifies every frame, and passes every payload to `on_frame` for
+    /// checking.
     pub fn verify(
         &mut self,
         disk: &mut dyn Disk,
@@ -452,42 +467,42 @@ impl FrameLog {
         }
     }
 
-    /// The file's name.
+    /// Returns the file's name.
     pub fn name(&self) -> &str {
         &self.name
     }
 
-    /// The end of the file: where the next frame will begin.
+    /// Returns the end of the file, where the next frame will begin.
     pub fn end(&self) -> u64 {
         self.end
     }
 
-    /// The end of the last frame that has a payload.
+    /// Returns the end of the last frame that has a payload.
     pub fn data_end(&self) -> u64 {
         self.data_end
     }
 
-    /// How many bytes of the file are known to be durable.
+    /// Returns the number of bytes of the file that are known to be durable.
     pub fn durable(&self) -> u64 {
         self.durable
     }
 
-    /// Whether a sync has failed, after which every call is refused.
+    /// Returns whether a sync has failed. After a failed sync, every operation is rejected.
     pub fn is_poisoned(&self) -> bool {
         self.poisoned
     }
 
-    /// Bytes written to the file since it was opened.
+    /// Returns the number of bytes written to the file since it was opened.
     pub fn written_bytes(&self) -> u64 {
         self.written_bytes
     }
 
-    /// Bytes read from the file since it was opened, but for recovery.
+    /// Returns the number of bytes read from the file since it was opened, excluding recovery.
     pub fn read_bytes(&self) -> u64 {
         self.window.read_bytes
     }
 
-    /// That the content of the file at `offset` is not what was written.
+    /// Returns the error that reports corruption at `offset` in this file.
     pub fn corrupt(&self, offset: u64, what: &str) -> EngineError {
         EngineError::Corrupt {
             file: self.name.to_string(),
@@ -580,7 +595,8 @@ impl FrameLog {
         Ok((at, self.checked(at, frame_bytes)?))
     }
 
-    /// The frame of this length at `at`, which is in the window, if it is whole.
+    /// Verifies and returns the frame of the given size at offset `at`. The frame must already be
+    /// in the buffered window.
     fn checked(&self, at: u64, frame_bytes: usize) -> Result<&[u8], EngineError> {
         let frame = self.window.slice(at, frame_bytes);
         if frame.len() != frame_bytes || !is_whole(frame, at, self.planted) {
@@ -590,8 +606,8 @@ impl FrameLog {
     }
 }
 
-/// Makes the file `name` with nothing but its header. When it has the name, the header is durable; that it has the name
-/// is not, until the caller has synced the directory.
+/// Creates the file `name` containing only its header. The header is durable before the file gets
+/// its name, but the name is not durable until the caller syncs the directory.
 fn create(disk: &mut dyn Disk, name: &str, kind: &FileKind) -> Result<FileHandle, DiskError> {
     let file = create_in_the_making(disk, name, kind)?;
     disk.sync(file)?;
@@ -599,7 +615,7 @@ fn create(disk: &mut dyn Disk, name: &str, kind: &FileKind) -> Result<FileHandle
     Ok(file)
 }
 
-/// Makes a file with nothing but its header under the name that `name` has in the making.
+/// Creates a file that contains only its header, under the temporary name for `name`.
 fn create_in_the_making(
     disk: &mut dyn Disk,
     name: &str,
@@ -611,7 +627,8 @@ fn create_in_the_making(
     match disk.append(file, &file_header(kind)) {
         Ok(_) => Ok(file),
         Err(error) => {
-            // The disk has refused already; what can't be removed either is passed over from now on.
+            // The disk has already failed, so if the file cannot be removed either, it is simply
+            // ignored from now on.
             let _ = disk.close(file);
             let _ = disk.remove(&new_name);
             Err(error)
@@ -619,7 +636,7 @@ fn create_in_the_making(
     }
 }
 
-/// Removes what an attempt that was cut short has left.
+/// Removes a file left by an interrupted attempt, if it exists.
 pub(crate) fn remove_if_there(disk: &mut dyn Disk, name: &str) -> Result<(), DiskError> {
     match disk.remove(name) {
         Err(DiskError::NotFound(_)) => Ok(()),

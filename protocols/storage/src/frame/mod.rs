@@ -1,12 +1,14 @@
-//! Framing: how bytes that were appended to a file come back whole after a crash, or not at all.
+//! Framing, which ensures that data appended to a file is recovered after a crash either completely
+//! or not at all.
 //!
-//! The append-only log engine and the replicated log of single-leader replication keep their records in files of this
-//! one form. A file is a header and then frames, each with a payload that is recovered entire or not at all, so a
-//! batch of changes put into one frame is atomic across a crash. [`FrameLog`] writes and reads such a file.
+//! The append-only log engine and the replicated log of single-leader replication both store their
+//! records in this format. A file consists of a header followed by frames. Each frame's payload is
+//! recovered entirely or not at all, so a batch of changes in one frame is atomic across a crash.
+//! [`FrameLog`] writes and reads such files.
 //!
-//! # The bytes
+//! # File format
 //!
-//! All numbers are little-endian; CRC is CRC-32 with the IEEE polynomial.
+//! All numbers are little-endian, and the CRC is CRC-32 with the IEEE polynomial.
 //!
 //! ```text
 //! file header, 16 bytes                      frame, 20 bytes + payload
@@ -21,48 +23,58 @@
 //!                                            └────────┴───────┴──────────────────────────────────────────┘
 //! ```
 //!
-//! - The CRC covers the offset, so a frame that is found where it was not written (a misdirected write, a log copied
-//!   into a value) is no frame.
-//! - `synced` is at least 16 and at most the frame's own offset, so zeros are never a frame.
-//! - L is at most [`PAYLOAD_BYTES_MAX`] and must fit into the file before anything of that size is allocated.
+//! - The CRC covers the offset, so a frame is invalid anywhere other than where it was written.
+//!   This detects misdirected writes and logs that were copied into a value.
+//! - `synced` is at least 16 and at most the frame's own offset, so a run of zeros is never a valid
+//!   frame.
+//! - L must be at most [`PAYLOAD_BYTES_MAX`] and must fit in the file. Both are checked before a
+//!   buffer of that size is allocated.
 //!
-//! # A torn tail, or corruption?
+//! # Distinguishing a torn tail from corruption
 //!
-//! Recovery reads every frame. At the first that is not valid, at offset B, it must tell two things apart: a write
-//! that a crash tore, which nobody was promised and which must be cut off; and damage to what *was* promised, which
-//! must not be passed over in silence. "A valid frame comes after it" does not tell them apart: when several frames
-//! are un-synced, a disk may keep a later one and lose an earlier one. Therefore each frame says how much was durable
-//! when it was written:
+//! Recovery reads every frame. When it reaches the first invalid frame, at offset B, it must
+//! distinguish two cases. A write torn by a crash was never acknowledged and must be truncated.
+//! Damage to data that *was* acknowledged must not be ignored silently. The presence of a later
+//! valid frame does not show which case applies, because a disk may keep a later unsynced frame and
+//! lose an earlier one. Each frame therefore records how much of the file was durable when the
+//! frame was written:
 //!
 //! ```text
 //!   frame  frame  ✗ B      frame  frame                      frame  frame  ✗ B      frame  frame
-//!                          synced ≤ B everywhere                                    one says synced > B
-//!                 └── torn tail: cut off ──┘                               └── corruption: refused
+//!                          synced ≤ B everywhere                                    one has synced > B
+//!                 └── torn tail: truncated ┘                               └── corruption: rejected
 //! ```
 //!
-//! A later frame that says "synced > B" proves that B was durable once: corruption, refused with file and offset, and
-//! nothing is changed; or, if the caller asked for it ([`OnCorruption::Salvage`]), the file is written anew without the
-//! damaged part. Else the tail from B on is cut off, and how long it was is reported. (Why both look alike without
-//! such a mark: Alagappan et al., *Protocol-Aware Recovery for Consensus-Based Storage*, FAST 2018, section 3.2.)
+//! A later frame with "synced > B" proves that B was once durable, so the damage is corruption.
+//! Opening then fails with the file name and offset, and changes nothing. If the caller requested
+//! [`OnCorruption::Salvage`], the file is instead rewritten without the damaged part. If there is
+//! no such frame, the tail starting at B is truncated and its length is reported. Alagappan et al.
+//! explain why the two cases look alike without such a marker (*Protocol-Aware Recovery for
+//! Consensus-Based Storage*, FAST 2018, section 3.2).
 //!
-//! A sync with no later frame would leave no such proof, so [`FrameLog::sync`] appends a *mark*, a frame without
-//! payload, and so does opening. The mark itself is durable with the next sync. What is left undecided: damage to the
-//! last group of frames before its mark reached the disk looks like a torn tail.
+//! A sync that is not followed by a frame would leave no such proof, so [`FrameLog::sync`] and
+//! opening both append a *mark*, which is a frame without a payload. The mark itself becomes
+//! durable with the next sync. One ambiguity remains: damage to the last group of frames looks like
+//! a torn tail if their mark has not reached the disk.
 //!
 //! # Order of durability
 //!
-//! A new file is written under another name (`NAME.new`), synced, renamed, and the directory synced: a file that has
-//! the name has a whole header. Opening syncs what it found before it calls it durable, since a process may have died
-//! and left bytes that only the operating system's memory holds. Cutting (the torn tail, or [`FrameLog::truncate`])
-//! is synced before anything is appended, lest old frames come back between new ones. After a failed sync the log is
-//! poisoned and does nothing more: the kernel may have marked the lost pages clean, so a second sync would lie
+//! A new file is written under a temporary name (`NAME.new`), synced and renamed, and then the
+//! directory is synced. A file with its final name therefore always has a complete header. Opening
+//! syncs the data that it finds before treating it as durable, because a process may have died and
+//! left bytes that exist only in the operating system's cache. A truncation (of a torn tail, or by
+//! [`FrameLog::truncate`]) is synced before anything is appended, so that old frames cannot
+//! reappear between new ones. After a failed sync, the log is poisoned and rejects all operations.
+//! The kernel may have marked the lost pages as clean, so a second sync would falsely succeed
 //! (Rebello et al., *Can Applications Recover from fsync Failures?*, ATC 2020).
 //!
-//! A file that will not be written any more is *frozen*: synced to its end, without a mark after it, so that a bad end of
-//! it is corruption for sure ([`BadEnd`]). A file that is made at leisure, beside the one it is to replace, is written as
-//! `NAME.new` too and *published* under its name when it is whole.
+//! A file that will not be written again is *frozen*. It is synced to its end without a trailing
+//! mark, so an invalid tail is always corruption ([`BadEnd`]). A file that is built gradually to
+//! replace another is also written as `NAME.new`, and is *published* under its final name once it
+//! is complete.
 //!
-//! What real systems do and this does not: preallocate and recycle files, write in sectors with O_DIRECT, compress.
+//! Unlike real systems, this implementation does not preallocate or recycle files, write in sectors
+//! with O_DIRECT, or compress data.
 
 mod log;
 mod recover;
@@ -78,56 +90,58 @@ pub(crate) use recover::{Piece, Remains, claimed_durable};
 
 use crate::{EngineError, EngineOptions, Planted};
 
-/// Bytes of the header of a file; the first frame begins here.
+/// The size of the file header in bytes, which is also the offset of the first frame.
 pub const FILE_HEADER_BYTES: u64 = 16;
-/// Bytes of a frame besides its payload.
+/// The size of a frame in bytes, excluding its payload.
 pub const FRAME_OVERHEAD_BYTES: usize = FRAME_HEADER_BYTES + TRAILER_BYTES;
-/// The longest payload of one frame, in bytes.
+/// The maximum size of a frame's payload, in bytes.
 pub const PAYLOAD_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// Bytes of a frame before its payload.
+/// The number of bytes in a frame before its payload.
 pub const FRAME_HEADER_BYTES: usize = 16;
 const TRAILER_BYTES: usize = 4;
 
-/// Which kind of file this is: what its header must say.
+/// The kind of a file, which determines the contents of its header.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct FileKind {
-    /// The first eight bytes.
+    /// The first eight bytes of the file.
     pub magic: [u8; 8],
-    /// The version of the payloads' form.
+    /// The version of the payload format.
     pub version: u32,
-    /// What people call it, such as `append-only log`.
+    /// A human-readable name, such as `append-only log`.
     pub name: &'static str,
 }
 
-/// What to do about damage to what was durable once.
+/// The policy for handling damage to data that was once durable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum OnCorruption {
-    /// Refuse to open, and change nothing.
+    /// Fails to open the file and leaves it unchanged.
     #[default]
     Refuse,
-    /// Write the file anew with every frame that is still whole. What stood between is lost and reported.
+    /// Rewrites the file with all intact frames. The damaged data between them is lost and
+    /// reported.
     Salvage,
 }
 
-/// What a bad end of a file is.
+/// The interpretation of an invalid tail in a file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum BadEnd {
-    /// A torn write, unless a later frame says otherwise: cut off.
+    /// The tail is a torn write and is truncated, unless a later frame proves that it was durable.
     #[default]
     IsTorn,
-    /// Damage: the file was synced to its end by [`FrameLog::freeze`] or [`FrameLog::publish`] and not written since.
+    /// The tail is corrupt, because the file was synced to its end by [`FrameLog::freeze`] or
+    /// [`FrameLog::publish`] and has not been written since.
     IsCorrupt,
 }
 
-/// How to open a [`FrameLog`].
+/// The options for opening a [`FrameLog`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct FrameOptions {
-    /// What to do about damage to what was durable once.
+    /// The policy for handling damage to data that was once durable.
     pub on_corruption: OnCorruption,
-    /// What a bad end is.
+    /// The interpretation of an invalid tail.
     pub bad_end: BadEnd,
-    /// A bug to have, for tests of tests.
+    /// A deliberately planted bug, used to validate the tests.
     pub planted: Planted,
 }
 
@@ -150,22 +164,22 @@ impl From<&EngineOptions> for FrameOptions {
     }
 }
 
-/// What opening a [`FrameLog`] found.
+/// The result of recovering a [`FrameLog`] when it is opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct RecoveredLog {
-    /// Frames with a payload that were read back.
+    /// The number of recovered frames that have a payload.
     pub frames: u64,
-    /// Bytes that were read.
+    /// The number of bytes read.
     pub read_bytes: u64,
-    /// Bytes of the torn tail that was cut off.
+    /// The number of bytes in the torn tail that was truncated.
     pub torn_bytes: u64,
-    /// Bytes of damaged frames that a salvage left out.
+    /// The number of bytes in damaged frames that a salvage skipped.
     pub corrupt_bytes: u64,
-    /// The length of the file now.
+    /// The length of the file after recovery.
     pub end: u64,
 }
 
-/// The header of a file of this kind.
+/// Returns the header for a file of the given kind.
 pub(crate) fn file_header(kind: &FileKind) -> [u8; FILE_HEADER_BYTES as usize] {
     let mut header = [0; FILE_HEADER_BYTES as usize];
     header[..8].copy_from_slice(&kind.magic);
@@ -175,7 +189,8 @@ pub(crate) fn file_header(kind: &FileKind) -> [u8; FILE_HEADER_BYTES as usize] {
     header
 }
 
-/// Checks that `header`, the first bytes of `file`, is what a file of this kind begins with.
+/// Checks that `header`, which holds the first bytes of `file`, is valid for a file of the given
+/// kind.
 pub(crate) fn check_file_header(
     kind: &FileKind,
     file: &str,
@@ -212,25 +227,27 @@ pub(crate) fn check_file_header(
     Ok(())
 }
 
-/// A frame is built behind so many bytes that are not written: with the place of its CRC they hold the offset while the
-/// CRC is computed, so that one pass goes over everything it covers.
+/// The number of scratch bytes that precede a frame in its buffer and are never written to the
+/// file. While the CRC is computed, these bytes and the CRC field hold the frame's offset, so that
+/// a single pass covers all checksummed data.
 const LEAD_BYTES: usize = 4;
 
-/// Starts a frame in `out`, which is emptied; the payload is to be pushed next.
+/// Clears `out` and starts a frame in it. The caller appends the payload next.
 fn begin_frame(out: &mut Vec<u8>) {
     out.clear();
     out.extend_from_slice(&[0; LEAD_BYTES + FRAME_HEADER_BYTES]);
 }
 
-/// Bytes of payload in the frame that is being built in `out`.
+/// Returns the payload size of the frame being built in `out`.
 fn payload_bytes(out: &[u8]) -> usize {
     out.len() - LEAD_BYTES - FRAME_HEADER_BYTES
 }
 
-/// Finishes the frame in `out` for the offset where it will be appended, and returns it.
+/// Finishes the frame in `out`, given the file offset at which it will be appended, and returns its
+/// bytes.
 ///
 /// # Panics
-/// If the payload is longer than [`PAYLOAD_BYTES_MAX`].
+/// Panics if the payload is longer than [`PAYLOAD_BYTES_MAX`].
 fn finish_frame(out: &mut Vec<u8>, offset: u64, synced: u64) -> &[u8] {
     let payload_bytes = payload_bytes(out);
     assert!(
@@ -254,16 +271,17 @@ fn finish_frame(out: &mut Vec<u8>, offset: u64, synced: u64) -> &[u8] {
     &out[LEAD_BYTES..]
 }
 
-/// What the first bytes of a frame say, so far as it is possible at all.
+/// A frame header whose fields are plausible, although its checksum has not been verified.
 #[derive(Clone, Copy, Debug)]
 struct FrameHead {
-    /// Bytes of the whole frame.
+    /// The size of the whole frame, in bytes.
     frame_bytes: usize,
     synced: u64,
 }
 
 impl FrameHead {
-    /// Reads the head at `offset` of a file that ends at `end`; `None` if no frame there can begin so.
+    /// Decodes the frame header at `offset` in a file that ends at `end`. Returns `None` if the
+    /// header cannot belong to a valid frame at that offset.
     fn read(head: &[u8], offset: u64, end: u64) -> Option<Self> {
         let frame_bytes = frame_bytes(u32_at(head, 4))?;
         let synced = u64_at(head, 8);
@@ -276,13 +294,13 @@ impl FrameHead {
     }
 }
 
-/// The length of a frame with a payload of this length, if a payload may be so long.
+/// Returns the size of a frame with the given payload size, or `None` if the payload is too large.
 fn frame_bytes(payload_bytes: u32) -> Option<usize> {
     let payload_bytes = payload_bytes as usize;
     (payload_bytes <= PAYLOAD_BYTES_MAX).then(|| payload_bytes + FRAME_OVERHEAD_BYTES)
 }
 
-/// Whether `frame`, whose head was read from its first bytes, is whole at `offset`.
+/// Returns whether `frame` is intact at `offset`. Its header must already have been validated.
 fn is_whole(frame: &[u8], offset: u64, planted: Planted) -> bool {
     let trailer = u32_at(frame, frame.len() - TRAILER_BYTES);
     trailer == u32_at(frame, 4)

@@ -1,4 +1,5 @@
-//! Reading a file of frames back: the frames that are whole, and what the first that is not means.
+//! Recovery of a file of frames, which reads the intact frames and classifies the first invalid
+//! one.
 
 use std::ops::Range;
 
@@ -10,10 +11,11 @@ use super::{
 use crate::{EngineError, Planted};
 use seedbed_sim::{Disk, DiskError, FileHandle, OpenMode};
 
-/// What is done with each payload as it is read: its frame's offset, and the payload. An error says what is wrong.
+/// A callback that receives each frame's offset and payload. An error describes what is wrong with
+/// the payload.
 pub type OnFrame<'a> = dyn FnMut(u64, &[u8]) -> Result<(), String> + 'a;
 
-/// Looks for whole frames in a file, whatever is wrong with it.
+/// A scanner that finds the intact frames in a file, however damaged it is.
 pub(super) struct Finder {
     pub(super) file: FileHandle,
     /// The length of the file.
@@ -22,7 +24,7 @@ pub(super) struct Finder {
     pub(super) planted: Planted,
 }
 
-/// A file being recovered.
+/// The state of a file's recovery.
 pub(super) struct Recoverer<'a> {
     pub(super) disk: &'a mut dyn Disk,
     pub(super) name: &'a str,
@@ -31,17 +33,19 @@ pub(super) struct Recoverer<'a> {
     pub(super) on_frame: &'a mut OnFrame<'a>,
 }
 
-/// What recovery leaves: the handle of the file (another one after a salvage) and where its frames end.
+/// The result of recovery, including the end offset of the frames and the file handle. After a
+/// salvage, the handle refers to a new file.
 pub(super) struct Recovered {
     pub(super) file: FileHandle,
     pub(super) report: RecoveredLog,
     /// The end of the last frame that has a payload.
     pub(super) data_end: u64,
-    /// Whether the last frame says that everything before it was durable.
+    /// Whether the last frame records that all data before it was durable.
     pub(super) is_marked: bool,
 }
 
-/// The most that any whole frame of the file `name` says was durable, whatever is wrong with other frames. Changes nothing.
+/// Returns the highest durable offset recorded by any intact frame in the file `name`, ignoring
+/// damaged frames. The file is not modified.
 pub(crate) fn claimed_durable(
     disk: &mut dyn Disk,
     name: &str,
@@ -58,7 +62,7 @@ pub(crate) fn claimed_durable(
     Ok(most)
 }
 
-/// The file name under which a file is made before it gets its own.
+/// Returns the temporary name that a file has before it is renamed to `name`.
 pub(super) fn name_in_the_making(name: &str) -> String {
     format!("{name}.new")
 }
@@ -79,7 +83,7 @@ impl Finder {
         })
     }
 
-    /// The head of the frame at `at`, if a whole one is there.
+    /// Returns the header of the frame at `at`, if an intact frame begins there.
     fn frame_at(&mut self, disk: &mut dyn Disk, at: u64) -> Result<Option<FrameHead>, DiskError> {
         let bytes = self.window.ahead(disk, self.file, at, FRAME_HEADER_BYTES)?;
         if bytes.len() < FRAME_HEADER_BYTES {
@@ -93,7 +97,7 @@ impl Finder {
         Ok(whole.then_some(head))
     }
 
-    /// The first whole frame that begins at `from` or later.
+    /// Returns the first intact frame that begins at or after `from`.
     fn next_frame(
         &mut self,
         disk: &mut dyn Disk,
@@ -109,7 +113,7 @@ impl Finder {
         Ok(None)
     }
 
-    /// The payload of the frame at `at`, which was found whole.
+    /// Returns the payload of the frame at `at`, which must already have been verified.
     fn payload(
         &mut self,
         disk: &mut dyn Disk,
@@ -122,7 +126,8 @@ impl Finder {
 }
 
 impl Recoverer<'_> {
-    /// Reads all frames, and mends the file if it must. The caller syncs the file and the directory.
+    /// Reads all frames and repairs the file if necessary. The caller must sync the file and the
+    /// directory.
     pub(super) fn run(mut self) -> Result<Recovered, EngineError> {
         let mut found = Recovered {
             file: self.finder.file,
@@ -167,7 +172,8 @@ impl Recoverer<'_> {
         Ok(found)
     }
 
-    /// Whether a frame after the bad one at `bad` says that `bad` was durable.
+    /// Returns whether any frame after the invalid frame at offset `bad` records that the data at
+    /// that offset was durable.
     fn was_durable(&mut self, bad: u64) -> Result<bool, DiskError> {
         let mut at = bad + 1;
         while let Some((offset, head)) = self.finder.next_frame(self.disk, at)? {
@@ -179,13 +185,14 @@ impl Recoverer<'_> {
         Ok(false)
     }
 
-    /// Hands on the payload of the frame at `at`, which was found whole and will be known as the one at `known_as`.
+    /// Passes the payload of the verified frame at `at` to the callback, reporting its offset as
+    /// `known_as`.
     fn deliver(&mut self, at: u64, known_as: u64, head: FrameHead) -> Result<(), EngineError> {
         let payload = self.finder.payload(self.disk, at, head)?;
         (self.on_frame)(known_as, payload).map_err(|what| self.corrupt(at, &what))
     }
 
-    /// Writes a new file of all whole frames and puts it in the place of the damaged one.
+    /// Writes all intact frames to a new file, which replaces the damaged one.
     fn salvage(mut self, mut found: Recovered) -> Result<Recovered, EngineError> {
         let new_name = name_in_the_making(self.name);
         super::log::remove_if_there(self.disk, &new_name)?;
@@ -245,20 +252,20 @@ impl Recoverer<'_> {
     }
 }
 
-/// A file of frames, read as far as it is whole, for a salvage: nothing is changed.
+/// A read-only scanner that salvages the intact frames of a damaged file.
 pub(crate) struct Remains {
     finder: Finder,
     at: u64,
-    /// A frame that was found behind a gap, and is next.
+    /// The next frame, if it has already been found after a gap.
     found: Option<(u64, FrameHead)>,
 }
 
-/// What stands next in a file.
+/// The next piece of a damaged file.
 #[derive(Debug)]
 pub(crate) enum Piece<'a> {
-    /// The payload of a whole frame.
+    /// The payload of an intact frame.
     Payload(&'a [u8]),
-    /// Nothing in this stretch of the file is a whole frame.
+    /// A range of the file that contains no intact frame.
     Gap(Range<u64>),
 }
 
@@ -276,7 +283,7 @@ impl Remains {
         })
     }
 
-    /// The next piece; `None` at the end of the file, which is closed then.
+    /// Returns the next piece, or closes the file and returns `None` at its end.
     pub(crate) fn next(&mut self, disk: &mut dyn Disk) -> Result<Option<Piece<'_>>, EngineError> {
         loop {
             let next = match self.found.take() {
@@ -295,7 +302,7 @@ impl Remains {
                 return Ok(None);
             };
             self.at = offset + head.frame_bytes as u64;
-            // A mark has no payload.
+            // A durability mark has no payload.
             if head.frame_bytes > super::FRAME_OVERHEAD_BYTES {
                 return Ok(Some(Piece::Payload(
                     self.finder.payload(disk, offset, head)?,
@@ -304,7 +311,7 @@ impl Remains {
         }
     }
 
-    /// The bytes of a gap.
+    /// Reads the raw bytes of a gap.
     pub(crate) fn bytes(
         &mut self,
         disk: &mut dyn Disk,

@@ -28,7 +28,8 @@ fn open(disk: &mut dyn Disk) -> Opened {
     open_with(disk, OnCorruption::Refuse)
 }
 
-/// A log of payloads of 0x40 upwards, of the lengths given, with a sync after every one in `synced`.
+/// Writes a log of payloads with the given lengths, filled with bytes from 0x40 upwards. Syncs
+/// after each payload whose index is in `synced`.
 fn written(lengths: &[usize], synced: &[usize]) -> (SimDisk, Vec<Vec<u8>>, Vec<u64>) {
     let mut disk = SimDisk::new(DiskConfig::instant());
     let (mut log, ..) = open(&mut disk).unwrap();
@@ -85,7 +86,7 @@ fn a_tail_torn_at_any_byte_is_cut_off_and_the_log_goes_on() {
             let mut disk = disk.clone();
             disk.bytes_of("log").truncate(cut);
             disk.bytes_of("log").extend_from_slice(fill);
-            // The zeros that fill the tail may happen to be the very bytes that were lost.
+            // The zeros that fill the tail may happen to equal the bytes that were lost.
             let ends = [offsets[1], offsets[2], full.len() as u64];
             let here = disk.bytes_of("log").clone();
             let is_there = |&&end: &&u64| here.get(..end as usize) == full.get(..end as usize);
@@ -127,7 +128,7 @@ fn a_flipped_bit_in_what_was_durable_is_refused_and_nothing_is_changed() {
             other => panic!("{other}"),
         }
     }
-    // The mark itself was not synced: without it the log is as it was.
+    // The mark itself was not synced, so losing it leaves the log unchanged.
     *disk.bytes_of("log").last_mut().unwrap() ^= 1;
     let (_, found, recovered) = open(&mut disk).unwrap();
     assert_eq!((recovered, found.torn_bytes), (payloads, 20));
@@ -247,7 +248,7 @@ fn what_an_opening_has_shown_is_durable_though_its_writer_died_before_the_sync()
     let (mut log, ..) = open(&mut disk).unwrap();
     log.append(&mut disk, b"unsynced").unwrap();
     drop(log);
-    // The process is started again, on a machine that ran on.
+    // The process restarts, but the machine has not lost power.
     let (_, _, shown) = open(&mut disk).unwrap();
     let mut after_power_loss = disk.clone();
     after_power_loss.crash(disk.now());

@@ -1,27 +1,29 @@
-//! A window on a file: the bytes last read, so that small looks cost few reads.
+//! A read buffer for a file, which lets many small accesses share a few disk reads.
 
 use std::ops::Range;
 
 use seedbed_sim::{Disk, DiskError, FileHandle};
 
-/// The most that is read ahead at once, in bytes. A frame that is longer is read whole.
+/// The maximum read-ahead size in bytes. A longer frame is still read whole.
 pub(super) const CHUNK_BYTES_MAX: usize = 64 * 1024;
-/// The first read of a walk, which is likely to end soon.
+/// The size of the first read in a traversal of the file. It is small because a traversal is likely
+/// to end early.
 const CHUNK_BYTES_MIN: usize = 4 * 1024;
 
-/// Bytes `start .. start + filled` of a file. The buffer is kept between uses and its content is not.
+/// A buffer that holds the bytes `start .. start + filled` of a file. The allocation is kept
+/// between uses, but its contents are not.
 #[derive(Debug, Default)]
 pub(super) struct Window {
     buffer: Vec<u8>,
     start: u64,
     filled: usize,
     chunk_bytes: usize,
-    /// Bytes read from the disk since the log was opened.
+    /// The number of bytes read from the disk since the log was opened.
     pub(super) read_bytes: u64,
 }
 
 impl Clone for Window {
-    /// The content is worth nothing to another.
+    /// Returns a window with an empty buffer, because a clone has no use for the buffered bytes.
     fn clone(&self) -> Self {
         Self {
             read_bytes: self.read_bytes,
@@ -31,19 +33,20 @@ impl Clone for Window {
 }
 
 impl Window {
-    /// Forgets what was read: the file may have changed.
+    /// Discards the buffered bytes, because the file may have changed.
     pub(super) fn reset(&mut self) {
         self.filled = 0;
         self.chunk_bytes = CHUNK_BYTES_MIN;
     }
 
-    /// Lets go of the buffer.
+    /// Frees the buffer.
     pub(super) fn shrink(&mut self) {
         self.buffer = Vec::new();
         self.filled = 0;
     }
 
-    /// The `len` bytes from `offset`, reading on past them if it must read; fewer if the file ends there.
+    /// Returns `len` bytes starting at `offset`, or fewer at the end of the file. Reads ahead if a
+    /// disk read is needed.
     pub(super) fn ahead(
         &mut self,
         disk: &mut dyn Disk,
@@ -58,7 +61,8 @@ impl Window {
         Ok(self.slice(offset, len))
     }
 
-    /// The `len` bytes from `offset`, reading what stands before them too if it must read.
+    /// Returns `len` bytes starting at `offset`. Also buffers the preceding bytes if a disk read is
+    /// needed.
     pub(super) fn back(
         &mut self,
         disk: &mut dyn Disk,
@@ -72,8 +76,9 @@ impl Window {
         Ok(self.slice(offset, len))
     }
 
-    /// Makes the read that [`back`](Self::back) would make, without keeping the bytes. Returns the offset from which the window would
-    /// hold the file. The window must be [reset](Self::reset) before its content is used again.
+    /// Performs the read that [`back`](Self::back) would perform, without keeping the bytes.
+    /// Returns the file offset at which the window would start. The window must be
+    /// [reset](Self::reset) before its contents are used again.
     pub(super) fn skip_back(
         &mut self,
         disk: &mut dyn Disk,
@@ -89,14 +94,15 @@ impl Window {
         Ok(self.start)
     }
 
-    /// The read that a backward walk needs for the `len` bytes from `offset`; `None` if the window holds them.
+    /// Returns the range that a backward traversal must read to get `len` bytes at `offset`, or
+    /// `None` if those bytes are already buffered.
     fn next_read_back(&mut self, offset: u64, len: usize) -> Option<Range<u64>> {
         let end = offset + len as u64;
         (!self.holds(offset, len))
             .then(|| end.saturating_sub(len.max(self.next_chunk()) as u64)..end)
     }
 
-    /// Each read is twice as long as the one before it, within bounds.
+    /// Returns the size of the next read. The size doubles with each read, up to a limit.
     fn next_chunk(&mut self) -> usize {
         let chunk = self.chunk_bytes;
         self.chunk_bytes = (chunk * 2).min(CHUNK_BYTES_MAX);
@@ -107,7 +113,7 @@ impl Window {
         self.start <= offset && offset + len as u64 <= self.start + self.filled as u64
     }
 
-    /// The `len` bytes from `offset` as far as they are held.
+    /// Returns the buffered part of the `len` bytes starting at `offset`.
     pub(super) fn slice(&self, offset: u64, len: usize) -> &[u8] {
         let from = (offset - self.start) as usize;
         let to = (from + len).min(self.filled);

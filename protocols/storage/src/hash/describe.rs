@@ -1,4 +1,4 @@
-//! What people are shown of a hash-indexed log, and whether all of it is whole.
+//! Human-readable descriptions and integrity checks of a hash-indexed log.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;

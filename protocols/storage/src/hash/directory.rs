@@ -1,8 +1,9 @@
-//! The key directory: a hash table in shards, of which it gets one more at a time, and which copies share until one writes.
+//! The key directory, a sharded hash table that grows one shard at a time. Clones share shards
+//! until they write to them.
 //!
-//! The number of shards grows by *linear hashing* (Litwin, *Linear Hashing: A New Tool for File and Table Addressing*, VLDB
-//! 1980): when shards have become full on average, the next one in turn is split in two, so no insertion has to move the
-//! whole table.
+//! The number of shards grows by *linear hashing* (Litwin, *Linear Hashing: A New Tool for File and
+//! Table Addressing*, VLDB 1980). When the average shard is full, the next shard in turn is split
+//! in two, so no insertion has to move the whole table.
 //!
 //! ```text
 //!   shards  0  1  2  3 | 4  5           6 shards: 4 of the last round, of which 0 and 1 have been split into 4 and 5
@@ -12,14 +13,16 @@
 //!
 //! A [shard](super::shard) is a table with open addressing.
 //!
-//! The first write after a copy was taken copies the list of shards, and the first write to each shard that shard: some
-//! twenty kibibytes of keys of usual lengths. Where nothing is shared a write changes its shard in place.
+//! The first write after a clone copies the list of shards. The first write to each shard copies
+//! that shard, which is about 20 KiB for typical key lengths. If nothing is shared, a write
+//! modifies its shard in place.
 //!
-//! In a table larger than the processor's caches, looking for a key is waiting for memory. Who has many to look for says
-//! so first ([`Directory::warm`]), and they wait together.
+//! In a table that is larger than the processor's caches, a lookup mostly waits for memory. A
+//! caller with many keys to look up can prefetch them with [`Directory::warm`], so that the waits
+//! overlap.
 //!
-//! Nothing that can be seen hangs on the order of its entries but the work of a scan, and that order is the same on every
-//! platform.
+//! The order of the entries has no observable effect except on the amount of work in a scan, and is
+//! the same on every platform.
 
 use std::sync::Arc;
 
@@ -30,27 +33,29 @@ use super::shard::Shard;
 /// The average number of keys in a shard above which the table grows.
 const KEYS_PER_SHARD: usize = 512;
 
-/// How many keys are worth looking for together: so much of the table as the smallest cache holds with ease.
+/// The number of keys to prefetch at once. It is chosen so that the memory prefetched for them fits
+/// easily in the smallest CPU cache.
 pub(super) const WARM_KEYS: usize = 64;
 
-/// How long a usual key is. It may end in the next cache line.
+/// The length of a typical key. Prefetching uses it because a key may extend into the next cache
+/// line.
 const KEY_BYTES: usize = 16;
 
-/// Where a record is.
+/// The location of a record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Place {
     pub(super) offset: u64,
     pub(super) segment: u32,
-    /// Its length.
+    /// The record's length in bytes.
     pub(super) bytes: u32,
 }
 
-/// Each key's newest record. A clone copies one pointer.
+/// A map from each key to the location of its newest record. Cloning copies only one pointer.
 #[derive(Clone, Debug)]
 pub(super) struct Directory {
     shards: Arc<Vec<Arc<Shard>>>,
     keys: usize,
-    /// Bytes of all shards.
+    /// The total size of all shards in bytes.
     bytes: usize,
 }
 
@@ -80,8 +85,9 @@ impl Directory {
         Some(shard.place(shard.find(key, hash)?))
     }
 
-    /// The place of the first key with this one's hash, which is most likely this key. The record says whether it is, so a
-    /// reader saves a look at the key.
+    /// Returns the location of the first key with the same hash as `key`, which is almost always
+    /// `key` itself. This saves a key comparison, because the caller can check the key when it
+    /// reads the record.
     #[inline]
     pub(super) fn get_likely(&self, key: &[u8]) -> Option<Place> {
         let hash = hash_of(key);
@@ -89,11 +95,13 @@ impl Directory {
         Some(shard.place(shard.first_with(hash)?))
     }
 
-    /// Brings what a search for these keys looks at into the processor's caches, and changes nothing. Of more than
-    /// [`WARM_KEYS`] the first may be gone again.
+    /// Prefetches the memory that lookups of `keys` will access, without changing anything. If
+    /// there are more than [`WARM_KEYS`] keys, the data for the first keys may be evicted from the
+    /// cache before it is used.
     ///
-    /// A search takes a branch on what it loads, so that the next one begins when memory has answered. Loads on which
-    /// nothing hangs are all under way at once.
+    /// A lookup branches on the data that it loads, so the next lookup cannot start until that data
+    /// arrives from memory. In contrast, loads whose results are not needed can all be in flight at
+    /// once.
     pub(super) fn warm<'a>(&self, keys: impl Iterator<Item = &'a [u8]>) {
         let mut hashes = [0; WARM_KEYS];
         let mut count = 0;
@@ -119,7 +127,7 @@ impl Directory {
         std::hint::black_box(loaded);
     }
 
-    /// Sets where a key is; returns where it was.
+    /// Sets the location of a key, and returns its previous location.
     pub(super) fn insert(&mut self, key: &[u8], place: Place) -> Option<Place> {
         let hash = hash_of(key);
         let before = self.change_shard(hash, |shard| {
@@ -138,7 +146,7 @@ impl Directory {
         before
     }
 
-    /// Forgets a key; returns where it was.
+    /// Removes a key, and returns its previous location.
     pub(super) fn remove(&mut self, key: &[u8]) -> Option<Place> {
         let hash = hash_of(key);
         let shard = &self.shards[self.shard_of(hash)];
@@ -149,7 +157,7 @@ impl Directory {
         Some(place)
     }
 
-    /// Sets where a key is, if it still is where it was; returns whether it was.
+    /// Changes the location of a key to `to` if it is still `from`. Returns whether it was changed.
     pub(super) fn repoint(&mut self, key: &[u8], from: Place, to: Place) -> bool {
         let hash = hash_of(key);
         let shard = &self.shards[self.shard_of(hash)];
@@ -160,19 +168,20 @@ impl Directory {
         true
     }
 
-    /// All keys, in no order.
+    /// Returns all keys and their locations, in no particular order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Place)> {
         self.shards.iter().flat_map(|shard| shard.iter())
     }
 
-    /// Bytes of memory it takes, but for what the allocator adds. What is shared with a copy counts in both.
+    /// Returns the memory use in bytes, excluding allocator overhead. Memory shared with a clone is
+    /// counted in both.
     pub(super) fn memory_bytes(&self) -> u64 {
         const COUNTS_BYTES: usize = 2 * size_of::<usize>();
         let shards = self.shards.len() * (COUNTS_BYTES + size_of::<(Arc<Shard>, Shard)>());
         (shards + self.bytes) as u64
     }
 
-    /// Every key is found and there once, and the counts are right.
+    /// Asserts that every key can be found and occurs only once, and that the counts are correct.
     pub(super) fn verify(&self) {
         let (mut keys, mut bytes) = (0, 0);
         for (index, shard) in self.shards.iter().enumerate() {
@@ -198,7 +207,7 @@ impl Directory {
         }
     }
 
-    /// Changes the shard of a hash, which is copied first if it is shared.
+    /// Modifies the shard for `hash`, copying it first if it is shared.
     fn change_shard<T>(&mut self, hash: u32, change: impl FnOnce(&mut Shard) -> T) -> T {
         let index = self.shard_of(hash);
         let shard = Arc::make_mut(&mut Arc::make_mut(&mut self.shards)[index]);
@@ -208,7 +217,7 @@ impl Directory {
         result
     }
 
-    /// Splits the next shard in turn.
+    /// Splits the next shard in round-robin order.
     fn split(&mut self) {
         let count = self.shards.len();
         let round = 1 << count.ilog2();

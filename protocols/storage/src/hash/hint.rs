@@ -1,4 +1,5 @@
-//! Hints: what the directory needs of a segment, without the values. The [chapter](super) has the bytes.
+//! Hints, which hold the directory information for a segment without the values. The [parent
+//! module](super) describes the format.
 
 use seedbed_sim::{Disk, DiskError};
 
@@ -11,22 +12,22 @@ use crate::{EngineError, KEY_BYTES_MAX, Lsn, Planted};
 const ABOUT: u8 = 1;
 const ENTRIES: u8 = 2;
 
-/// Bytes of an entry besides its key.
+/// The size in bytes of an entry, excluding its key.
 const ENTRY_HEADER_BYTES: usize = 1 + 8 + 4 + 4;
-/// About how long the payload of a frame of entries gets.
+/// The approximate payload size of a frame of entries.
 const PAYLOAD_BYTES: usize = 64 * 1024;
 
-/// The segment that a hint is about.
+/// The header of a hint, which identifies the segment that it describes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct About {
     pub(super) id: u64,
     pub(super) segment_bytes: u64,
-    /// Where its batches end.
+    /// The position at which the segment's batches end.
     pub(super) to: Lsn,
     pub(super) entries: u64,
 }
 
-/// A record of a segment, in the order of the segment.
+/// A hint's entry for one record. Entries are in the same order as the segment's records.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct HintEntry<'a> {
     pub(super) is_put: bool,
@@ -35,7 +36,7 @@ pub(super) struct HintEntry<'a> {
     pub(super) key: &'a [u8],
 }
 
-/// Records of a segment, as they stand in its hint.
+/// The encoded hint entries for a segment's records.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Entries {
     bytes: Vec<u8>,
@@ -65,7 +66,7 @@ impl HintEntry<'_> {
     }
 }
 
-/// Writes a segment's hint. Returns its length.
+/// Writes a segment's hint and returns its length.
 pub(super) fn write<'a>(
     disk: &mut dyn Disk,
     name: &FileName,
@@ -110,7 +111,7 @@ fn fill<'a>(
     Ok(())
 }
 
-/// A hint that was read: what it is about, its entries as bytes, and its length.
+/// A hint that has been read, with its header, its encoded entries and its length.
 #[derive(Debug)]
 pub(super) struct Hint {
     pub(super) about: About,
@@ -118,14 +119,14 @@ pub(super) struct Hint {
     pub(super) bytes: u64,
 }
 
-/// Reads a segment's hint; `None` when there is none, or none that is whole.
+/// Reads a segment's hint. Returns `None` if the hint is missing or damaged.
 pub(super) fn read(
     disk: &mut dyn Disk,
     name: &FileName,
     planted: Planted,
 ) -> Result<Option<Hint>, EngineError> {
     let name = name.hint();
-    // Opening a file of frames would make one that is not there.
+    // Check for the file first, because opening a frame log would create it.
     match disk.open(&name, seedbed_sim::OpenMode::Existing) {
         Ok(file) => disk.close(file)?,
         Err(DiskError::Killed) => return Err(DiskError::Killed.into()),
@@ -193,13 +194,13 @@ impl Hint {
             && key_bytes + count as usize * ENTRY_HEADER_BYTES == self.entries.len()
     }
 
-    /// Its entries, as far as they are well formed.
+    /// Returns the hint's entries, up to the first malformed entry.
     pub(super) fn entries(&self) -> impl Iterator<Item = HintEntry<'_>> {
         entries_in(&self.entries)
     }
 }
 
-/// The entries that stand one behind the other, up to the first that is not well formed.
+/// Decodes consecutive entries, stopping at the first malformed entry.
 fn entries_in(bytes: &[u8]) -> impl Iterator<Item = HintEntry<'_>> {
     let mut rest = bytes;
     std::iter::from_fn(move || {
@@ -207,7 +208,8 @@ fn entries_in(bytes: &[u8]) -> impl Iterator<Item = HintEntry<'_>> {
         let number =
             |at: usize| u32::from_le_bytes(header[at..at + 4].try_into().expect("four bytes"));
         let key_bytes = number(13) as usize;
-        // A directory takes no record without bytes, and none is so short.
+        // The directory cannot hold a zero-length record, and no valid record is shorter than its
+        // header.
         let is_record = number(9) as usize >= RECORD_HEADER_BYTES;
         if key_bytes > KEY_BYTES_MAX || header[0] > 1 || !is_record {
             return None;

@@ -1,4 +1,5 @@
-//! Background work: merging, hints, and removing what is left over. The [chapter](super) has the order of its steps.
+//! Background work, which merges segments, writes hints and removes leftover files. The [parent
+//! module](super) lists the steps of a merge.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -14,38 +15,38 @@ use super::segment::{FileName, FileRole, Segment};
 use crate::frame::{FILE_HEADER_BYTES, FRAME_HEADER_BYTES, FRAME_OVERHEAD_BYTES};
 use crate::{EngineError, Planted, Progress};
 
-/// About how many bytes one step reads.
+/// The approximate number of bytes that one step reads.
 const STEP_BYTES: u64 = 64 * 1024;
 
-/// A segment with fewer dead bytes is not frozen because of them.
+/// The minimum number of dead bytes for which a segment is frozen early.
 const DEAD_BYTES_MIN: u64 = 256 * 1024;
 
-/// Work under way.
+/// A background task in progress.
 #[derive(Clone, Debug)]
 pub(super) enum Task {
-    /// Copying a run of segments into one.
+    /// A merge of a run of segments into one segment.
     Merge(Box<Merge>),
-    /// Making the hint of a segment.
+    /// The creation of a segment's hint.
     Hint(Making),
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Merge {
-    /// The run, the oldest first.
+    /// The segments in the run, oldest first.
     inputs: Vec<u32>,
-    /// Which of them is being read, and how far it was read.
+    /// The index of the input that is being read. `offset` is the read position within it.
     input: usize,
     offset: u64,
-    /// Whether nothing is older than the run.
+    /// Whether the run starts with the oldest segment.
     is_oldest: bool,
     out: Segment,
-    /// The records of `out`.
+    /// The hint entries for the records copied to `out`.
     copied: Entries,
-    /// Where each of them was; none of a tombstone's is asked for.
+    /// The original location of each copied record. The locations of tombstones are never used.
     from: Vec<Place>,
 }
 
-/// The hint of a segment in the making.
+/// A segment's hint that is being built.
 #[derive(Clone, Debug)]
 pub(super) struct Making {
     number: u32,
@@ -53,7 +54,7 @@ pub(super) struct Making {
     entries: Entries,
 }
 
-/// A record that was read, by where it is.
+/// A record that has been read, with its location.
 struct Found<'a> {
     place: Place,
     is_put: bool,
@@ -62,7 +63,7 @@ struct Found<'a> {
 }
 
 impl<'a> Found<'a> {
-    /// As it stands in the hint of a segment where it is at `offset`.
+    /// Returns the hint entry for this record when it is stored at `offset`.
     fn entry(&self, offset: u64) -> HintEntry<'a> {
         HintEntry {
             is_put: self.is_put,
@@ -74,7 +75,8 @@ impl<'a> Found<'a> {
 }
 
 impl Task {
-    /// The files that a merge reads, and how many of their bytes it has read.
+    /// Returns how many input files the merge has and how many bytes it has written, or `None` if
+    /// this task is not a merge.
     pub(super) fn progress(&self) -> Option<(u64, u64)> {
         match self {
             Self::Merge(merge) => Some((merge.inputs.len() as u64, merge.out.log.end())),
@@ -82,14 +84,15 @@ impl Task {
         }
     }
 
-    /// Whether it merges this segment.
+    /// Returns whether this task is merging `segment`.
     pub(super) fn reads(&self, segment: u32) -> bool {
         matches!(self, Self::Merge(merge) if merge.inputs.contains(&segment))
     }
 }
 
 impl HashEngine {
-    /// Does steps until about so many bytes were read and written, or nothing is left to do.
+    /// Runs background steps until about `budget_bytes` bytes have been read and written, or no
+    /// work remains.
     pub(super) fn work(
         &mut self,
         disk: &mut dyn Disk,
@@ -118,7 +121,7 @@ impl HashEngine {
         }
     }
 
-    /// The task under way, or else the next one.
+    /// Returns the task in progress, or starts the next task if there is one.
     fn next_task(&mut self, disk: &mut dyn Disk) -> Result<Option<Task>, EngineError> {
         if let Some(task) = self.task.take() {
             return Ok(Some(task));
@@ -146,8 +149,9 @@ impl HashEngine {
         }))
     }
 
-    /// Whether more is dead in the active segment than lives in the store. Then it is frozen before it is full, so that it can be merged:
-    /// a small store that is written again and again would have a whole segment of dead records otherwise.
+    /// Returns whether the active segment has more dead bytes than the store has live bytes. Such a
+    /// segment is frozen early so that it can be merged. Otherwise, a small store that is
+    /// overwritten repeatedly would accumulate a whole segment of dead records.
     fn is_mostly_dead(&self) -> bool {
         let active = self.active();
         let dead = active.record_bytes - active.live_bytes;
@@ -183,7 +187,7 @@ impl HashEngine {
         })))
     }
 
-    /// A step of a merge; what fails gives up the merge and leaves no trace of it.
+    /// Performs one step of a merge. On failure, abandons the merge and removes all traces of it.
     fn step_merge(
         &mut self,
         disk: &mut dyn Disk,
@@ -210,7 +214,8 @@ impl HashEngine {
         }
     }
 
-    /// Copies what is needed of some more records. Returns the bytes read and written.
+    /// Reads the next records and copies those that are still needed. Returns the number of bytes
+    /// read and written.
     fn copy_some(&mut self, disk: &mut dyn Disk, merge: &mut Merge) -> Result<u64, EngineError> {
         let number = merge.inputs[merge.input];
         let mut payload = vec![record::BATCH];
@@ -252,7 +257,8 @@ impl HashEngine {
         Ok(bytes)
     }
 
-    /// Steps 2 and 3 of a merge: from here on it is durable, or was never begun.
+    /// Performs steps 2 and 3 of a merge. After these steps, a crash leaves the merge either fully
+    /// applied or not applied at all.
     fn close_merge(&mut self, disk: &mut dyn Disk, merge: &mut Merge) -> Result<u64, EngineError> {
         let to = merge.out.to;
         let footer = Footer {
@@ -273,10 +279,11 @@ impl HashEngine {
         Ok(0)
     }
 
-    /// Steps 3 to 5, now that the new segment has its name.
+    /// Performs the rest of step 3 and steps 4 and 5, once the new segment has been renamed.
     fn finish_merge(&mut self, disk: &mut dyn Disk, merge: Merge) -> Result<(), EngineError> {
         if self.planted != Planted::SkipsDirectorySync {
-            // Which of both is there after a crash is unknown from here on.
+            // If this sync fails, it is unknown whether the old or the new segments would survive a
+            // crash.
             disk.sync_dir().inspect_err(|_| self.is_poisoned = true)?;
         }
         let Merge {
@@ -308,7 +315,7 @@ impl HashEngine {
             }
             self.garbage.push(file.hint());
         }
-        // What was copied is all that the hint needs.
+        // The hint needs only the entries that were recorded during copying.
         self.task = Some(Task::Hint(Making {
             number,
             offset: self.segments[&number].log.end(),
@@ -318,7 +325,8 @@ impl HashEngine {
         self.remove_garbage(disk)
     }
 
-    /// Step 4 of a merge: points the directory to the records of `out`, where it still points to what they are copies of.
+    /// Performs step 4 of a merge. Each directory entry that still points to an original record is
+    /// updated to point to that record's copy in `out`.
     fn repoint(&mut self, out: &mut Segment, copied: &Entries, from: &[Place]) {
         let mut ahead = copied.iter().map(|it| it.key);
         for (at, (it, from)) in copied.iter().zip(from).enumerate() {
@@ -349,7 +357,7 @@ impl HashEngine {
         }
     }
 
-    /// A step of making a hint.
+    /// Performs one step of building a hint.
     fn step_hint(&mut self, disk: &mut dyn Disk, mut making: Making) -> Result<u64, EngineError> {
         let planted = self.planted;
         let segment = self.segment_mut(making.number);
@@ -400,7 +408,7 @@ impl HashEngine {
         Ok(())
     }
 
-    /// Removes files that nobody needs any more. What can't be removed now is tried again.
+    /// Removes files that are no longer needed. A removal that fails is retried later.
     pub(super) fn remove_garbage(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         while let Some(name) = self.garbage.last() {
             match disk.remove(name) {
@@ -412,7 +420,8 @@ impl HashEngine {
         Ok(())
     }
 
-    /// Merges every segment of a damaged store into one that stands for the numbers up to `last`, and begins a new one.
+    /// Merges all segments of a damaged store into one segment that covers the numbers up to
+    /// `last`, and starts a new active segment.
     pub(super) fn rewrite(&mut self, disk: &mut dyn Disk, last: u64) -> Result<(), EngineError> {
         let name = FileName::new(&self.prefix, 1, last);
         let preamble = Preamble {
@@ -449,7 +458,7 @@ impl HashEngine {
         self.finish_merge(disk, merge)
     }
 
-    /// That the files in the directory are those that are known.
+    /// Asserts that the files on disk are exactly those that the engine knows about.
     pub(super) fn check_files(&self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let mut expected: BTreeSet<String> = self.garbage.iter().cloned().collect();
         for segment in self.in_order() {
@@ -496,8 +505,8 @@ impl Segment {
         }
     }
 
-    /// Reads the records of some more frames, and hands on those of each frame together. Returns where the next frame
-    /// begins; `None` at the end.
+    /// Reads the next few frames, and passes each frame's records to `on_records` together. Returns
+    /// the offset of the next frame, or `None` at the end.
     fn read_some(
         &mut self,
         disk: &mut dyn Disk,

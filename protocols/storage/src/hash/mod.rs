@@ -1,10 +1,12 @@
-//! The hash-indexed log: append to a file, and keep in memory where each key's newest record is.
+//! The hash-indexed log, which appends records to a file and keeps the location of each key's
+//! newest record in memory.
 //!
-//! *Designing Data-Intensive Applications*, chapter 3, makes the append-only log usable with one idea: a hash map from
-//! each key to the place of its newest record. Bitcask (Sheehy and Smith, *Bitcask: A Log-Structured Hash Table for Fast
-//! Key/Value Data*, 2010) is that engine, the default one of Riak, and this is it too. A write is one append; a read is
-//! one look into memory and one read of the disk, whatever the size of the store. What it costs: all keys must fit in
-//! memory, and a scan in order of keys must sort them, since a hash map knows no order.
+//! Chapter 3 of *Designing Data-Intensive Applications* makes the append-only log practical by
+//! adding a hash map from each key to the location of its newest record. This is the design of
+//! Bitcask, Riak's default engine (Sheehy and Smith, *Bitcask: A Log-Structured Hash Table for Fast
+//! Key/Value Data*, 2010). A write is one append. A read is one memory lookup and one disk read,
+//! regardless of the size of the store. In return, all keys must fit in memory, and an ordered scan
+//! must sort them because a hash map is unordered.
 //!
 //! ```text
 //!   in memory: the key directory             on disk: segments, the oldest first; only the last is written
@@ -17,53 +19,66 @@
 //!
 //! # Merging
 //!
-//! A record that the directory does not point to is dead. Background work ([`Engine::maintain`]) takes a run of frozen
-//! segments with enough dead bytes, copies what lives into one new segment, and lets that take the place of the run:
+//! A record is dead if the directory does not point to it. Background work ([`Engine::maintain`])
+//! picks a run of frozen segments with enough dead bytes, copies the live records into one new
+//! segment, and replaces the run with that segment:
 //!
 //! ```text
 //!   1. copy live records, and tombstones that are still needed,     into  hash-00000001-00000002.seg.new
-//!   2. sync the active segment                                      or a crash loses what made a record dead, and it lives
-//!   3. sync the new segment, rename it, sync the directory          from here on the run is covered by it
+//!   2. sync the active segment                                      or a crash could lose the records that replaced dead ones
+//!   3. sync the new segment, rename it, sync the directory          the new segment now covers the run
 //!   4. point the directory's entries to the copies                  unless a newer write has changed them meanwhile
-//!   5. remove the run's files                                       whatever a crash leaves of them is removed at the start
+//!   5. remove the run's files                                       any that survive a crash are removed at startup
 //! ```
 //!
-//! Step 3 is one rename, so the merge is done or was never begun. *Step 2 is easily forgotten*: an overwritten value is
-//! dead because of a newer record, and if the newer one is not durable when the older one is removed, a crash loses both.
+//! Step 3 is a single rename, so the merge is atomic. *Step 2 is easy to forget.* An overwritten
+//! value is dead only because of a newer record. If the newer record is not durable when the older
+//! one is removed, a crash loses both.
 //!
-//! **A tombstone** says that a key was deleted, so that an older record of it in an older segment does not come back when
-//! the directory is built again. It is dropped when no older segment is left outside the run (the run begins with the
-//! oldest), or when its key has a newer value. Dropped earlier, deleted keys would be resurrected at the next start.
+//! **A tombstone** records that a key was deleted, so that the key's records in older segments do
+//! not reappear when the directory is rebuilt. It is dropped when the run starts with the oldest
+//! segment, or when its key has a newer value. Dropping it any earlier would resurrect the deleted
+//! key at the next start.
 //!
-//! A segment is frozen when it is full, or when more is dead in it than lives in the whole store.
+//! A segment is frozen when it is full, or when it has more dead bytes than the whole store has
+//! live bytes.
 //!
-//! Which run is taken is decided by a pure function of what segments hold (`policy`).
+//! The run to merge is chosen by a pure function of the segments' contents (see `policy`).
 //!
-//! # The bytes
+//! # File format
 //!
-//! A segment `PREFIXhash-FIRST-LAST.seg` stands for the segments numbered FIRST to LAST (8 digits at least): one
-//! number for one that was written, a range for one that was merged. Segments tile the numbers from 1; one whose range lies
-//! within another's is what a crash has left of a merge. All files are framed as [`frame`](super::frame) says: segments with the magic
-//! `seedhash`, hints with `seedhint`, both version 1. Numbers are little-endian. A frame's payload is one of
+//! A segment `PREFIXhash-FIRST-LAST.seg` covers the segment numbers FIRST to LAST, each written
+//! with at least 8 digits. A written segment covers one number, and a merged segment covers a
+//! range. Together, the segments cover all numbers from 1 without gaps. A segment whose range lies
+//! within another's is left over from a merge that a crash interrupted. All files use the format
+//! described in [`frame`](super::frame), at version 1, with the magic `seedhash` for segments and
+//! `seedhint` for hints. Numbers are little-endian. A frame's payload is one of the following:
 //!
 //! ```text
-//!   preamble   1u8 · written 0u8 or merged 1u8 · id u64 · from u64 · to u64     the first of each segment
-//!   batch      2u8 · records                                                    whole after a crash, or gone
-//!   footer     3u8 · to u64 · [needs u64]                                       the last of each frozen segment
+//!   preamble   1u8 · written 0u8 or merged 1u8 · id u64 · from u64 · to u64     the first frame of each segment
+//!   batch      2u8 · records                                                    atomic across a crash
+//!   footer     3u8 · to u64 · [needs u64]                                       the last frame of each frozen segment
 //!
-//!   record     CRC u32 (of the rest) · tombstone 0u8 or put 1u8 · length of the key u32 · of the value u32 · key · value
+//!   record     CRC u32 (of the rest) · tombstone 0u8 or put 1u8 · key length u32 · value length u32 · key · value
 //! ```
 //!
-//! `id` is a number that no other segment of the store has or had. `from` and `to` are positions ([`Lsn`]), which count
-//! batches: a written segment holds all batches between them, a merged one what was left of them. (The preamble of a
-//! written segment has its `from` in both places.) `needs`, of a merged segment, is how far the store had been written when it was made: what
-//! newer writes had replaced is not in it, so a store that ends before is put together from files of different times, and refused. (Stores
-//! from before have no such number.) A record has a CRC of its own, besides its frame's, so that a read
-//! needs the record alone and still knows that it is whole.
+//! `id` is unique among all segments that the store has ever had. `from` and `to` are positions
+//! ([`Lsn`]), which count batches. A written segment holds all batches between them, and a merged
+//! segment holds their surviving records. The preamble of a written segment stores its `from` in
+//! both fields.
 //!
-//! A **hint** `PREFIXhash-FIRST-LAST.hint` has what the directory needs of a frozen segment, without the values, so that
-//! starting reads keys only. Background work writes it, and no sync waits for it. It is never needed: one that is damaged, or of another segment of that
-//! name (by its id), is passed over and the segment read.
+//! `needs` appears only in merged segments, and not in stores written by older versions. It is the
+//! store's write position at the time of the merge. The segment omits records that had been
+//! overwritten by then, so a store that ends before `needs` must consist of files from different
+//! times, and is rejected.
+//!
+//! Each record has its own CRC in addition to its frame's, so a read can verify the record without
+//! reading the whole frame.
+//!
+//! A **hint** file, `PREFIXhash-FIRST-LAST.hint`, holds the directory information for a frozen
+//! segment without the values, so that startup reads only keys. Hints are written in the
+//! background, and no sync waits for them. They are optional. If a hint is damaged, or its id
+//! belongs to another segment of the same name, it is ignored and the segment is read instead.
 //!
 //! ```text
 //!   about      1u8 · id, length and `to` of the segment u64 each · number of entries u64       the first frame
@@ -72,33 +87,37 @@
 //!
 //! # Recovery
 //!
-//! Starting reads the segments (or their hints) from the oldest to the newest; the newest record of a key wins. A segment
-//! is synced with its footer before the next one gets its name, so only the last one can have a torn tail, which is cut
-//! off. Anything else that is missing (a footer, a file, batches by their positions) is corruption and refused, with
-//! nothing changed. A salvage reads what is whole of each file and merges that into one new segment; a deleted key whose tombstone was lost can
-//! come back by it, and nobody could know.
+//! At startup, the engine reads the segments or their hints from oldest to newest, and each key's
+//! newest record wins. A segment is synced with its footer before the next segment gets its name,
+//! so only the last segment can have a torn tail, which is truncated. Anything else that is missing
+//! (a footer, a file or a range of batches) counts as corruption, and the store is rejected without
+//! being modified. A salvage reads the intact parts of each file and merges them into one new
+//! segment. This can undetectably resurrect a deleted key whose tombstone was lost.
 //!
-//! # What it costs
+//! # Costs
 //!
 //! | operation | disk | memory |
 //! |---|---|---|
-//! | write | one append; a new segment every [`HashOptions::segment_bytes`]: three syncs | the batch |
+//! | write | one append, plus three syncs for a new segment every [`HashOptions::segment_bytes`] | the batch |
 //! | get | one read of the record; none for an absent key | the record |
-//! | scan | one read for each row | every entry within bounds, of which the page is selected and sorted: O(keys) for each page |
-//! | delete range | a tombstone for each key it covers | those keys |
-//! | open | every key, by hints; every byte of segments without one | 64 KiB, or the longest frame |
-//! | snapshot | merged segments stay until it is released | the directory's pages that change while it is held |
-//! | key directory | | about 25 bytes and the key for each key: [`EngineStats::memory_bytes`] |
+//! | scan | one read per row | every entry within the bounds, from which the page is selected and sorted: O(keys) per page |
+//! | delete range | one tombstone per key in the range | those keys |
+//! | open | every key from the hints; every byte of segments without a hint | 64 KiB, or the longest frame |
+//! | snapshot | merged segments are kept until it is released | the directory pages that change while it is held |
+//! | key directory | | the key plus about 25 bytes, per key: [`EngineStats::memory_bytes`] |
 //!
 //! # Invariants
 //!
-//! - An entry of the directory points to a whole put record with its key, the newest one of it.
-//! - Bytes of segments never change. A snapshot is therefore a copy of the directory, which shares its pages, and files
-//!   that a merge has replaced are kept open as long as a snapshot taken before needs them.
-//! - Every segment but the last is durable to its last byte.
-//! - A crash leaves the writes up to some batch, never a later one without an earlier one.
+//! - Each directory entry points to the newest put record for its key, and that record is complete.
+//! - Segment bytes never change. A snapshot is therefore a copy of the directory that shares its
+//!   pages. Files that a merge has replaced stay open for as long as an earlier snapshot needs
+//!   them.
+//! - Every segment except the last is completely durable.
+//! - A crash preserves a prefix of the batches. A later batch never survives without all earlier
+//!   batches.
 //!
-//! What real systems do and this does not: expire keys, merge at set hours, open a store for reading beside its writer.
+//! Unlike real systems, this engine cannot expire keys, schedule merges for set hours, or let a
+//! reader open a store alongside its writer.
 
 mod describe;
 mod directory;
@@ -139,14 +158,14 @@ use super::{
     check_batch, range_bounds,
 };
 
-/// What the header of a segment says.
+/// The file kind recorded in a segment's header.
 pub const SEGMENT_KIND: FileKind = FileKind {
     magic: *b"seedhash",
     version: 1,
     name: "a segment of a hash-indexed log",
 };
 
-/// What the header of a hint says.
+/// The file kind recorded in a hint's header.
 pub const HINT_KIND: FileKind = FileKind {
     magic: *b"seedhint",
     version: 1,
@@ -156,10 +175,11 @@ pub const HINT_KIND: FileKind = FileKind {
 /// Settings of the hash-indexed log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct HashOptions {
-    /// A segment that has so many bytes is frozen before the next write. Default: 64 MiB.
+    /// The size in bytes at which a segment is frozen before the next write. Default: 64 MiB.
     pub segment_bytes: u64,
-    /// Segments of which so much is dead are merged, in percent: half of that again is what the store takes on average besides what lives. Default: 60,
-    /// where Bitcask begins to merge too.
+    /// The percentage of dead bytes at which segments are merged. On average, the store's space
+    /// overhead beyond its live data is half of this percentage. Default: 60, which is also
+    /// Bitcask's merge threshold.
     pub merge_dead_percent: u8,
 }
 
@@ -180,34 +200,36 @@ pub struct HashEngine {
     durability: Durability,
     planted: Planted,
     directory: Directory,
-    /// All segments whose file is open, by numbers that are given out once while the engine is open.
+    /// All segments with an open file, keyed by a number that is never reused while the engine is
+    /// open.
     segments: BTreeMap<u32, Segment>,
-    /// Those that make up the store, the oldest first. The last is the active one.
+    /// The segments that make up the store, oldest first. The last is the active segment.
     order: Vec<u32>,
-    /// The next number of a segment.
+    /// The number to assign to the next segment.
     next_number: u32,
-    /// The next id of a segment's file.
+    /// The id to assign to the next segment's file.
     next_id: u64,
-    /// In batches.
+    /// The written and durable positions, counted in batches.
     positions: Positions,
     snapshots: Snapshots<Directory>,
-    /// Background work under way.
+    /// The background task in progress.
     task: Option<Task>,
-    /// Files that nobody needs any more.
+    /// The names of files that are no longer needed.
     garbage: Vec<String>,
-    /// What the frozen segments hold, as background work has last looked at it. Kept for its capacity.
+    /// The byte counts of the frozen segments when background work last checked them. Kept to reuse
+    /// the allocation.
     held: Vec<Held>,
-    /// The record that was last read. Kept for its capacity.
+    /// The buffer for the last record read. Kept to reuse the allocation.
     scratch: Scratch,
     is_poisoned: bool,
     user_bytes: u64,
     answered_bytes: u64,
-    /// Of files that are closed again.
+    /// The number of bytes written to files that have since been closed.
     written_bytes_before: u64,
     read_bytes_before: u64,
 }
 
-/// A buffer that is worth nothing to a copy.
+/// A scratch buffer whose contents are not cloned.
 #[derive(Default)]
 struct Scratch(Vec<u8>);
 
@@ -218,10 +240,10 @@ impl Clone for Scratch {
 }
 
 impl Scratch {
-    /// Longer ones are let go of at the next use.
+    /// The maximum size of a retained buffer. A larger buffer is freed at its next use.
     const KEPT_BYTES_MAX: usize = 64 * 1024;
 
-    /// So many bytes of it.
+    /// Returns a slice of the buffer that is `bytes` bytes long.
     fn of(&mut self, bytes: usize) -> &mut [u8] {
         if self.0.len() > Self::KEPT_BYTES_MAX {
             self.0 = Vec::new();
@@ -233,12 +255,12 @@ impl Scratch {
     }
 }
 
-/// A record that a write is about to make.
+/// A record that a write is about to append.
 struct Planned<'a> {
     key: Cow<'a, [u8]>,
-    /// `None`: a tombstone.
+    /// The value, or `None` for a tombstone.
     value: Option<&'a [u8]>,
-    /// Where it is in its frame's payload, once that is known.
+    /// The record's offset in its frame's payload, once it is known.
     at: u64,
 }
 
@@ -250,7 +272,8 @@ impl Planned<'_> {
 }
 
 impl HashEngine {
-    /// Opens the engine's files, or makes the first, and recovers. All that was found is durable when this returns.
+    /// Opens and recovers the engine's files, or creates the first file. All recovered data is
+    /// durable when this function returns.
     pub fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
@@ -289,7 +312,7 @@ impl HashEngine {
         }
     }
 
-    /// The value in the record of `key` at `place`.
+    /// Reads the value from the record for `key` at `place`.
     fn read_value(
         &mut self,
         disk: &mut dyn Disk,
@@ -308,7 +331,7 @@ impl HashEngine {
         Ok(Bytes::copy_from_slice(&record[value]))
     }
 
-    /// The records that a batch makes. A key that is not there needs no tombstone.
+    /// Returns the records to write for a batch. An absent key needs no tombstone.
     fn plan<'a>(&self, batch: &'a [Change]) -> Vec<Planned<'a>> {
         let mut planned: Vec<Planned<'a>> = Vec::with_capacity(batch.len());
         let record = |key: &'a Bytes, value: Option<&'a Bytes>| Planned {
@@ -346,7 +369,7 @@ impl HashEngine {
         planned
     }
 
-    /// Appends the records as one frame and enters them in the directory.
+    /// Appends the records as one frame and adds them to the directory.
     fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -377,7 +400,8 @@ impl HashEngine {
         Ok(())
     }
 
-    /// Enters a record that is newer than all before it.
+    /// Updates the directory and the byte counts for a record that is newer than all earlier
+    /// records.
     fn enter(&mut self, key: &[u8], place: Place, is_put: bool) {
         let bytes = u64::from(place.bytes);
         let segment = self.segment_mut(place.segment);
@@ -394,7 +418,8 @@ impl HashEngine {
         }
     }
 
-    /// A batch was appended.
+    /// Advances the position after a batch has been appended, and syncs if every write must be
+    /// durable.
     fn appended(&mut self, disk: &mut dyn Disk, user_bytes: u64) -> Result<Lsn, EngineError> {
         self.user_bytes += user_bytes;
         self.positions.advance(1);
@@ -410,7 +435,7 @@ impl HashEngine {
         Ok(())
     }
 
-    /// Freezes the active segment if it is full, and begins the next.
+    /// Freezes the active segment and starts a new one if the active segment is full.
     fn make_room(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         if self.active().log.end() < self.options.segment_bytes {
             return Ok(());
@@ -418,7 +443,7 @@ impl HashEngine {
         self.roll(disk)
     }
 
-    /// Freezes the active segment and begins another.
+    /// Freezes the active segment and starts a new one.
     fn roll(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let (end, planted) = (self.positions.end(), self.planted);
         let active = self.active_mut();
@@ -435,7 +460,7 @@ impl HashEngine {
         self.begin_segment(disk)
     }
 
-    /// Makes a new active segment behind all others, which are durable.
+    /// Creates a new active segment after all existing segments, which must be durable.
     fn begin_segment(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let number_in_name = self
             .order
@@ -467,12 +492,13 @@ impl HashEngine {
         self.segments.insert(segment.number, segment);
     }
 
-    /// The segments that make up the store, the oldest first.
+    /// Returns the segments that make up the store, oldest first.
     fn in_order(&self) -> impl DoubleEndedIterator<Item = &Segment> {
         self.order.iter().map(|number| &self.segments[number])
     }
 
-    /// Where the log begins that is still whole: behind everything that was merged.
+    /// Returns the position at which the last merged segment ends. The log is still complete from
+    /// that position onwards.
     fn oldest_position(&self) -> Lsn {
         let merged = self.in_order().filter(|segment| segment.is_merged);
         merged.map(|segment| segment.to).max().unwrap_or_default()
@@ -495,7 +521,7 @@ impl Engine for HashEngine {
         if !matches!(read, Err(EngineError::Corrupt { .. })) {
             return read.map(Some);
         }
-        // The record is damaged, or of another key with the same hash.
+        // The record is damaged, or belongs to another key with the same hash.
         match self.directory_at(at)?.get(key) {
             None => Ok(None),
             Some(place) if place == likely => read.map(Some),
@@ -603,7 +629,7 @@ impl Engine for HashEngine {
         self.work(disk, budget_bytes)
     }
 
-    /// Merges whatever has anything dead in it, the newest segment too.
+    /// Merges every segment that contains dead records, including the newest.
     fn compact(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {
         self.check()?;
         let mut bytes = self.work(disk, u64::MAX)?.bytes;

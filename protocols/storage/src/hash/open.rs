@@ -1,4 +1,4 @@
-//! Opening: which files make up the store, and what they hold.
+//! Opening a store, which involves finding its files and reading their contents.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -23,15 +23,16 @@ struct Opening<'a> {
     options: &'a EngineOptions,
     engine: HashEngine,
     recovery: Recovery,
-    /// Where the segments read so far end.
+    /// The position at which the segments read so far end.
     end: Lsn,
-    /// How far the segments say that the store was written, and which says so.
+    /// The position that the store must reach according to its merged segments, and the segment
+    /// that requires it.
     needs: Option<(Lsn, FileName)>,
-    /// Something of the store is gone for good.
+    /// Whether some of the store's data is permanently lost.
     is_damaged: bool,
 }
 
-/// What the frames of a segment say besides their records.
+/// The metadata found in a segment's frames, apart from the records.
 #[derive(Default)]
 struct Read {
     preamble: Option<Preamble>,
@@ -39,16 +40,16 @@ struct Read {
     batches: u64,
 }
 
-/// The files of the store by what they are.
+/// The store's files, grouped by role.
 #[derive(Default)]
 struct Files {
-    /// The segments that make up the store, the oldest first.
+    /// The segments that make up the store, oldest first.
     segments: Vec<FileName>,
-    /// What crashes have left: to be removed.
+    /// The files left over from crashes, which are to be removed.
     left_over: Vec<String>,
 }
 
-/// Opens the store, or makes a new one.
+/// Opens the store, or creates a new one.
 pub(super) fn open(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -88,7 +89,7 @@ pub(super) fn open(
     opening.finish(files)
 }
 
-/// The segments that are there, in no order.
+/// Returns the names of the existing segments, in no particular order.
 pub(super) fn segments_of(
     disk: &mut dyn Disk,
     options: &EngineOptions,
@@ -101,7 +102,7 @@ pub(super) fn segments_of(
     Ok(segments.map(|(name, _)| name).collect())
 }
 
-/// Sorts the files out. Nothing is changed.
+/// Classifies the store's files without changing anything.
 fn find(disk: &mut dyn Disk, options: &EngineOptions) -> Result<Files, EngineError> {
     let mut files = Files::default();
     let mut segments = Vec::new();
@@ -114,7 +115,8 @@ fn find(disk: &mut dyn Disk, options: &EngineOptions) -> Result<Files, EngineErr
             Some((parsed, FileRole::Hint)) => hints.push(parsed),
         }
     }
-    // Of segments that begin together the widest comes first, so that it covers those behind it.
+    // Among segments with the same first number, the one with the widest range sorts first, so that
+    // it precedes the segments that it covers.
     segments.sort_by_key(|it| (it.first, std::cmp::Reverse(it.last)));
     for segment in segments {
         let covering = files.segments.last().filter(|last| segment.is_within(last));
@@ -135,7 +137,7 @@ impl Opening<'_> {
         self.options.on_corruption == OnCorruption::Salvage
     }
 
-    /// Reads every segment, from the oldest to the newest.
+    /// Reads every segment, from oldest to newest.
     fn read_all(&mut self, files: &Files) -> Result<(), EngineError> {
         let mut next = 1;
         for (at, name) in files.segments.iter().enumerate() {
@@ -150,7 +152,7 @@ impl Opening<'_> {
                 Err(EngineError::Corrupt { .. } | EngineError::Format { .. })
                     if self.salvages() =>
                 {
-                    // Not even its beginning can be made out.
+                    // Even the start of the segment is unreadable.
                     self.is_damaged = true;
                     let file = self
                         .disk
@@ -180,7 +182,7 @@ impl Opening<'_> {
         }
     }
 
-    /// Something is not as it was left: refused, unless this is a salvage.
+    /// Records damage to the store, and returns an error unless this is a salvage.
     fn damaged(&mut self, name: &FileName, offset: u64, what: &str) -> Result<(), EngineError> {
         self.is_damaged = true;
         if self.salvages() {
@@ -205,7 +207,7 @@ impl Opening<'_> {
         self.read_frames(name, is_last)
     }
 
-    /// The segment that a hint is about, if it is the one that has this name.
+    /// Opens the segment named `name` if `hint` describes it, and returns `None` otherwise.
     fn open_by_hint(
         &mut self,
         name: &FileName,
@@ -222,7 +224,7 @@ impl Opening<'_> {
         let options = FrameOptions::from(self.options);
         let opened = FrameLog::open_frozen(self.disk, &name.segment(), &SEGMENT_KIND, end, options);
         let Ok(mut log) = opened else {
-            // Reading all of it says what is wrong.
+            // The caller falls back to reading the whole segment, which will report the problem.
             return Ok(None);
         };
         let Ok(payload) = log.read(self.disk, FILE_HEADER_BYTES) else {
@@ -254,7 +256,7 @@ impl Opening<'_> {
         }
     }
 
-    /// Takes in a segment by its hint.
+    /// Loads a segment from its hint.
     fn take_in(
         &mut self,
         name: &FileName,
@@ -280,7 +282,7 @@ impl Opening<'_> {
         Ok(())
     }
 
-    /// Takes in a segment by reading all of it.
+    /// Loads a segment by reading all of its frames.
     fn read_frames(&mut self, name: &FileName, is_last: bool) -> Result<(), EngineError> {
         let options = FrameOptions {
             bad_end: if is_last {
@@ -293,7 +295,7 @@ impl Opening<'_> {
         let planted = self.options.planted;
         let number = self.engine.next_number;
         let mut read = Read::default();
-        // The records are entered once the whole file is known to be sound.
+        // The records are added to the directory only after the whole file has been verified.
         let mut entries: Vec<(Vec<u8>, Place, bool)> = Vec::new();
         let mut on_frame = |offset, payload: &[u8]| {
             match record::parse(payload)? {
@@ -360,7 +362,7 @@ impl Opening<'_> {
         Ok(())
     }
 
-    /// A segment goes on where the one before it ends.
+    /// Checks that a segment starts where the previous segment ends.
     fn check_continuity(&mut self, name: &FileName, from: Lsn) -> Result<(), EngineError> {
         if from == self.end || self.options.planted == Planted::HashKeepsCovered {
             return Ok(());
@@ -372,7 +374,7 @@ impl Opening<'_> {
         self.damaged(name, FILE_HEADER_BYTES, &what)
     }
 
-    /// Makes durable what was found, and then removes what crashes have left.
+    /// Makes the recovered data durable, and then removes the files left over from crashes.
     fn finish(self, files: Files) -> Result<(HashEngine, Recovery), EngineError> {
         let mut engine = self.engine;
         engine.positions = Positions::durable_to(self.end);
@@ -388,7 +390,8 @@ impl Opening<'_> {
                 .garbage
                 .extend(replaced.filter(|name| *name != rewritten));
         }
-        // That what covers them has its name must be durable before what is covered goes.
+        // The covering segment's name must be durable before the segments that it covers are
+        // removed.
         if self.options.planted != Planted::SkipsDirectorySync {
             self.disk.sync_dir()?;
         }
@@ -398,7 +401,8 @@ impl Opening<'_> {
             Some(last) if !engine.segments[&last].has_footer => {}
             None => engine.begin_segment(self.disk)?,
             Some(last) => {
-                // It was opened as one that may have a torn tail, which leaves a mark behind the footer.
+                // The segment was opened as if it might have a torn tail, and opening it that way
+                // appends a durability mark after the footer.
                 engine.segment_mut(last).log.freeze(self.disk)?;
                 engine.begin_segment(self.disk)?;
             }

@@ -1,10 +1,10 @@
-//! Which segments to merge: a pure function of what they hold.
+//! The merge policy, a pure function that chooses segments to merge based on their contents.
 
 use std::ops::Range;
 
 use super::HashOptions;
 
-/// What a frozen segment holds, in bytes of records.
+/// The sizes in bytes of a frozen segment's live records, tombstones and dead records.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Held {
     pub(super) live: u64,
@@ -26,13 +26,16 @@ impl Held {
     }
 }
 
-/// The run of frozen segments to merge next, the oldest being number 0; `None`: none is worth it.
+/// Returns the run of frozen segments to merge next, where 0 is the oldest segment, or `None` if no
+/// merge is worthwhile.
 ///
-/// - Dead records go in any merge. Tombstones go only in one that begins with the oldest segment, so there they count as
-///   dead, and elsewhere as live.
-/// - A run is worth its work when so many percent of it are dead. It grows from its most wasteful segment to both sides as
-///   long as that holds and what is left of it fills one segment.
-/// - Where no run is, and tombstones make up that much of all segments together, everything is merged.
+/// - Any merge drops dead records. Only a merge that starts with the oldest segment drops
+///   tombstones, so they count as dead in such a merge and as live in any other.
+/// - A run is worthwhile if at least the configured percentage of it is dead. It grows in both
+///   directions from the most wasteful segment, as long as it stays worthwhile and its surviving
+///   records fit in one segment.
+/// - If there is no such run but tombstones make up that percentage of all segments combined, all
+///   segments are merged.
 pub(super) fn pick(segments: &[Held], options: &HashOptions) -> Option<Range<usize>> {
     let percent = u64::from(options.merge_dead_percent.clamp(1, 100));
     let waste = |run: &Range<usize>| {

@@ -1,4 +1,4 @@
-//! The payloads of frames in segments. The [chapter](super) has the bytes.
+//! The payloads of the frames in segments. The [parent module](super) describes the format.
 
 use std::ops::Range;
 
@@ -6,18 +6,18 @@ use bytes::Bytes;
 
 use crate::{Change, KEY_BYTES_MAX, Lsn, Planted, VALUE_BYTES_MAX, text};
 
-/// Bytes of a record before its key.
+/// The size in bytes of the header that precedes a record's key.
 pub(super) const RECORD_HEADER_BYTES: usize = 4 + 1 + 4 + 4;
 
 const PREAMBLE: u8 = 1;
-/// What the payload of a batch begins with.
+/// The first byte of a batch's payload.
 pub(super) const BATCH: u8 = 2;
 const FOOTER: u8 = 3;
 
 const TOMBSTONE: u8 = 0;
 const PUT: u8 = 1;
 
-/// What a segment says of itself.
+/// The metadata in a segment's first frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Preamble {
     pub(super) is_merged: bool,
@@ -36,7 +36,7 @@ impl Preamble {
     }
 }
 
-/// The payload that ends a frozen segment.
+/// Encodes the payload that ends a frozen segment.
 pub(super) fn footer(footer: Footer) -> Vec<u8> {
     let mut out = vec![FOOTER];
     out.extend_from_slice(&footer.to.0.to_le_bytes());
@@ -46,15 +46,16 @@ pub(super) fn footer(footer: Footer) -> Vec<u8> {
     out
 }
 
-/// What ends a frozen segment.
+/// The metadata in a frozen segment's last frame.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Footer {
     pub(super) to: Lsn,
-    /// How far the store had been written when the segment was merged: what newer writes had replaced by then is not in it.
+    /// The store's write position when the segment was merged. The segment omits records that had
+    /// been overwritten by then.
     pub(super) needs: Option<Lsn>,
 }
 
-/// A payload.
+/// The parsed payload of a frame.
 #[derive(Debug)]
 pub(super) enum Frame<'a> {
     Preamble(Preamble),
@@ -63,7 +64,7 @@ pub(super) enum Frame<'a> {
     Footer(Footer),
 }
 
-/// Takes a payload apart, but for its records.
+/// Parses a payload, leaving the records of a batch unparsed.
 pub(super) fn parse(payload: &[u8]) -> Result<Frame<'_>, String> {
     let number = |at: usize| {
         let bytes = payload
@@ -96,12 +97,12 @@ pub(super) fn parse(payload: &[u8]) -> Result<Frame<'_>, String> {
     frame.ok_or_else(|| "a frame that does not belong in a segment".to_owned())
 }
 
-/// Pushes a record to `out`; without a value it is a tombstone.
+/// Appends a record to `out`. A record without a value is a tombstone.
 pub(super) fn push(out: &mut Vec<u8>, key: &[u8], value: Option<&[u8]>) {
     let begin = out.len();
     let mut header = [0; RECORD_HEADER_BYTES];
     header[4] = if value.is_some() { PUT } else { TOMBSTONE };
-    // Keys and values were checked against their bounds, so that their lengths fit.
+    // Keys and values have been checked against their size limits, so their lengths fit in a `u32`.
     header[5..9].copy_from_slice(&(key.len() as u32).to_le_bytes());
     header[9..].copy_from_slice(&(value.map_or(0, <[u8]>::len) as u32).to_le_bytes());
     out.extend_from_slice(&header);
@@ -111,20 +112,20 @@ pub(super) fn push(out: &mut Vec<u8>, key: &[u8], value: Option<&[u8]>) {
     out[begin..begin + 4].copy_from_slice(&crc.to_le_bytes());
 }
 
-/// A record as it stands in a batch.
+/// A borrowed view of a record in a batch.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct RecordView<'a> {
-    /// Where it begins among the records.
+    /// The record's offset within the batch's records.
     pub(super) at: u64,
-    /// Its length.
+    /// The record's length in bytes.
     pub(super) bytes: u32,
     pub(super) key: &'a [u8],
-    /// `None`: a tombstone.
+    /// The value, or `None` for a tombstone.
     pub(super) value: Option<&'a [u8]>,
 }
 
 impl RecordView<'_> {
-    /// A copy that stands by itself.
+    /// Copies the record into an owned change.
     pub(super) fn to_change(self) -> Change {
         let key = Bytes::copy_from_slice(self.key);
         match self.value {
@@ -134,7 +135,7 @@ impl RecordView<'_> {
     }
 }
 
-/// The records of a batch, in order. After an error there is no more.
+/// Returns the records of a batch in order. Iteration stops after an error.
 pub(super) fn records(
     records: &[u8],
     planted: Planted,
@@ -152,7 +153,7 @@ pub(super) fn records(
     })
 }
 
-/// The record that begins at `at`, or what is wrong there.
+/// Parses the record that starts at `at`, or returns a description of the problem.
 pub(super) fn record_at(
     records: &[u8],
     at: usize,
@@ -187,7 +188,7 @@ pub(super) fn record_at(
     })
 }
 
-/// Where the value is in `record`, which must be the put record of `key` and nothing else.
+/// Returns the range of the value within `record`, which must be exactly the put record for `key`.
 pub(super) fn value_in(
     record: &[u8],
     key: &[u8],
@@ -200,7 +201,7 @@ pub(super) fn value_in(
     Ok(RECORD_HEADER_BYTES + key.len()..record.len())
 }
 
-/// The records of a batch as changes.
+/// Converts the records of a batch to changes.
 pub(super) fn to_changes(records_bytes: &[u8], planted: Planted) -> Result<Vec<Change>, String> {
     let changes = records(records_bytes, planted);
     changes
@@ -208,7 +209,7 @@ pub(super) fn to_changes(records_bytes: &[u8], planted: Planted) -> Result<Vec<C
         .collect()
 }
 
-/// A payload as lines for people, the first after `head`.
+/// Prints a payload as human-readable lines, the first of which starts with `head`.
 pub(super) fn dump(
     payload: &[u8],
     planted: Planted,

@@ -1,4 +1,4 @@
-//! Salvage: every record that is whole, whatever has become of its frame, its segment, or its hint.
+//! Salvage, which recovers every intact record regardless of damage to its frame, segment or hint.
 
 use super::open::segments_of;
 use super::record::{self, Frame, RecordView};
@@ -7,7 +7,8 @@ use crate::frame::{Piece, Remains};
 use crate::salvage::{OnChange, Salvage};
 use crate::{EngineError, Lsn, Planted};
 
-/// Hands on what stands in the segments, the oldest first. Segments that a merge has replaced are read where the merged one is damaged.
+/// Recovers the contents of the segments, oldest first. Segments that a merge has replaced are read
+/// only if the merged segment is damaged.
 pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<(), EngineError> {
     let mut segments = segments_of(salvage.disk, salvage.options)?;
     segments.sort_by_key(|it| (it.first, it.last));
@@ -28,7 +29,7 @@ pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<(), EngineError> {
             is_replaced |= merged != name && name.is_within(merged) && is_whole(salvage, merged)?;
         }
         if !is_replaced {
-            // Names can have been exchanged; what a segment says of itself can't.
+            // File names may have been swapped, so the order is taken from each segment's preamble.
             begin = begin_of(salvage, name)?.unwrap_or(begin);
             in_order.push((begin, name.segment()));
         }
@@ -41,7 +42,8 @@ pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<(), EngineError> {
         .try_for_each(|(_, name)| read(salvage, name))
 }
 
-/// Where a segment says that it begins, and whether it was merged, if its preamble is whole.
+/// Returns a segment's starting position and whether the segment was produced by a merge, or `None`
+/// if its preamble is damaged.
 fn begin_of(
     salvage: &mut Salvage<'_>,
     name: &FileName,
@@ -56,7 +58,7 @@ fn begin_of(
     })
 }
 
-/// Whether all frames of a frozen segment are there.
+/// Returns whether all frames of a frozen segment are intact.
 fn is_whole(salvage: &mut Salvage<'_>, name: &FileName) -> Result<bool, EngineError> {
     let mut frames = Remains::open(salvage.disk, &name.segment(), salvage.options.planted)?;
     let (mut has_footer, mut is_whole) = (false, true);
@@ -105,7 +107,7 @@ fn hand_on(record: RecordView<'_>, on_change: &mut OnChange<'_>) -> Result<(), E
     on_change(record.to_change())
 }
 
-/// The records that are whole among other bytes.
+/// Scans `bytes` for intact records, skipping any other data.
 fn scattered(bytes: &[u8], planted: Planted) -> impl Iterator<Item = RecordView<'_>> {
     let mut at = 0;
     std::iter::from_fn(move || {

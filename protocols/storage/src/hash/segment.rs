@@ -1,4 +1,4 @@
-//! A segment: its file, its name, and what is known of its content.
+//! Segments, with their files, names and statistics.
 
 use seedbed_sim::Disk;
 
@@ -10,28 +10,29 @@ use crate::{EngineError, Lsn, Planted};
 /// A segment whose file is open.
 #[derive(Clone, Debug)]
 pub(super) struct Segment {
-    /// What entries of the directory call it.
+    /// The number by which directory entries refer to the segment.
     pub(super) number: u32,
-    /// The range of numbers in its name.
+    /// The first number of the range in the segment's name.
     pub(super) first: u64,
     pub(super) last: u64,
     pub(super) id: u64,
     pub(super) is_merged: bool,
     pub(super) from: Lsn,
-    /// Where its batches end; of the active segment it is not known here.
+    /// The position at which the segment's batches end. It is not maintained for the active
+    /// segment.
     pub(super) to: Lsn,
     pub(super) log: FrameLog,
-    /// The footer was written.
+    /// Whether the footer has been written.
     pub(super) has_footer: bool,
-    /// Bytes of all records.
+    /// The total size of all records in bytes.
     pub(super) record_bytes: u64,
-    /// Bytes of records that the directory points to.
+    /// The size in bytes of the records that the directory points to.
     pub(super) live_bytes: u64,
-    /// Bytes of tombstones.
+    /// The size of the tombstones in bytes.
     pub(super) tombstone_bytes: u64,
-    /// Bytes of its hint; 0: there is none.
+    /// The size of the segment's hint in bytes, or 0 if it has no hint.
     pub(super) hint_bytes: u64,
-    /// It was replaced when so many snapshots had been taken.
+    /// The number of snapshots that had been taken when a merge replaced the segment.
     pub(super) replaced_at: Option<u64>,
 }
 
@@ -55,7 +56,8 @@ impl Segment {
         }
     }
 
-    /// Makes one with nothing but its preamble, whose file does not have its name yet.
+    /// Creates a segment that contains only its preamble. The file does not have its final name
+    /// yet.
     pub(super) fn create(
         disk: &mut dyn Disk,
         name: &FileName,
@@ -77,7 +79,7 @@ impl Segment {
         }
     }
 
-    /// Ends it. Nothing may be appended any more.
+    /// Appends the footer, after which nothing more may be appended.
     pub(super) fn append_footer(
         &mut self,
         disk: &mut dyn Disk,
@@ -90,7 +92,7 @@ impl Segment {
         Ok(())
     }
 
-    /// Whether some of its records need not be kept for ever.
+    /// Returns whether the segment has any records that are not live.
     pub(super) fn has_waste(&self) -> bool {
         self.live_bytes < self.record_bytes
     }
@@ -100,7 +102,7 @@ impl Segment {
     }
 }
 
-/// The name that a segment and its hint share, but for the ending.
+/// The file name that a segment and its hint share, without the extension.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct FileName {
     prefix: String,
@@ -108,12 +110,12 @@ pub(super) struct FileName {
     pub(super) last: u64,
 }
 
-/// What a file of the engine is.
+/// The role of one of the engine's files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FileRole {
     Segment,
     Hint,
-    /// A segment or hint that did not get its name.
+    /// A segment or hint that has not been given its final name.
     InTheMaking,
 }
 
@@ -126,12 +128,12 @@ impl FileName {
         }
     }
 
-    /// The name of the segment.
+    /// Returns the segment's file name.
     pub(super) fn segment(&self) -> String {
         format!("{}hash-{:08}-{:08}.seg", self.prefix, self.first, self.last)
     }
 
-    /// The name of the segment's hint.
+    /// Returns the file name of the segment's hint.
     pub(super) fn hint(&self) -> String {
         format!(
             "{}hash-{:08}-{:08}.hint",
@@ -139,12 +141,12 @@ impl FileName {
         )
     }
 
-    /// Whether this one's range lies within the other's.
+    /// Returns whether this name's range lies within the range of `other`.
     pub(super) fn is_within(&self, other: &Self) -> bool {
         other.first <= self.first && self.last <= other.last
     }
 
-    /// Reads the name of a file; `None`: it is none of this engine's.
+    /// Parses a file name. Returns `None` if the file does not belong to this engine.
     pub(super) fn parse(prefix: &str, name: &str) -> Option<(Self, FileRole)> {
         let rest = name.strip_prefix(prefix)?.strip_prefix("hash-")?;
         let (range, ending) = rest.split_once('.')?;

@@ -1,15 +1,18 @@
-//! One shard of the [key directory](super::directory): a hash table with open addressing.
+//! One shard of the [key directory](super::directory), implemented as a hash table with open
+//! addressing.
 //!
 //! ```text
 //!   slot    hash u32 · where the key starts u32 · place: segment 20 bits, record length 16, offset 28
 //!   keys    length (a varint) · key · [place u128] · …
 //! ```
 //!
-//! A key's slot is the first free one from the position that the upper bits of its hash name. A removal moves later slots
-//! forward, so a search ends at the first empty slot, and it reads a key only if the whole hash matches.
+//! A key occupies the first free slot at or after the position given by the upper bits of its hash.
+//! A removal shifts later slots back, so a search can stop at the first empty slot. A search reads
+//! a key only if the whole hash matches.
 //!
-//! Every key of a store is in memory, so each byte here limits how large the store can grow. A place is packed into its slot,
-//! where a read finds it with one cache miss. The rare place that does not fit is *wide*, and is stored after its key.
+//! All of a store's keys are held in memory, so every byte used here reduces the store's maximum
+//! size. A record's location is packed into its slot, where a read finds it with one cache miss. A
+//! location that does not fit, which is rare, is called *wide* and is stored after its key.
 
 use std::ops::Range;
 
@@ -17,17 +20,19 @@ use seedbed_codec::varint;
 
 use super::directory::Place;
 
-/// Slots of a shard with its first key.
+/// The number of slots that a shard allocates for its first key.
 const SLOTS_MIN: usize = 4;
 
-/// A shard is rebuilt when its garbage has at least this many bytes and is half of its buffer.
+/// The minimum number of garbage bytes that triggers a rebuild of a shard. The garbage must also
+/// exceed half of the shard's buffer.
 const GARBAGE_BYTES_MIN: usize = 1024;
 
 const OFFSET_BITS: u32 = 28;
 const LENGTH_BITS: u32 = 16;
 const SEGMENT_BITS: u32 = u64::BITS - OFFSET_BITS - LENGTH_BITS;
 
-/// Packed places that no record has, since their length is zero.
+/// Sentinel values for packed locations. They encode a length of zero, so they cannot match any
+/// real record.
 const EMPTY: u64 = 0;
 const WIDE: u64 = 1;
 
@@ -40,13 +45,14 @@ struct Slot {
     place: u64,
 }
 
-/// See the [module](self). Methods name a key by the index of its slot, which is valid until the shard changes.
+/// One shard of the key directory (see the [module](self)). Methods identify a key by its slot
+/// index, which is valid until the shard changes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shard {
     slots: Vec<Slot>,
     used: usize,
     keys: Vec<u8>,
-    /// Bytes of `keys` that no slot points to.
+    /// The number of bytes in `keys` that no slot points to.
     garbage_bytes: usize,
 }
 
@@ -60,7 +66,7 @@ impl Shard {
         Some(at)
     }
 
-    /// The first slot with this hash.
+    /// Returns the first slot with this hash.
     #[inline]
     pub(super) fn first_with(&self, hash: u32) -> Option<usize> {
         self.next_with(hash, self.home(hash))
@@ -77,7 +83,7 @@ impl Shard {
         }
     }
 
-    /// Adds a key that is not there.
+    /// Adds a key, which must not be present yet.
     pub(super) fn add(&mut self, key: &[u8], hash: u32, place: Place) {
         if self.used == keys_max(self.slots.len()) {
             self.grow();
@@ -86,7 +92,8 @@ impl Shard {
         self.put(slot);
     }
 
-    /// Gives the slot of `key` another place. A wide slot stays wide.
+    /// Sets the record location in the slot for `key`. If the old location was wide (stored after
+    /// the key), the new one is stored there too.
     #[inline]
     pub(super) fn update(&mut self, at: usize, key: &[u8], place: Place) {
         match (self.slots[at].place, pack(place)) {
@@ -102,7 +109,7 @@ impl Shard {
         }
     }
 
-    /// Empties a slot, and moves forward the slots that a search would no longer reach.
+    /// Empties a slot, and shifts back any later slots that a search could no longer reach.
     pub(super) fn remove(&mut self, at: usize) {
         let count = self.slots.len();
         let distance = |from: usize, to: usize| (to + count - from) % count;
@@ -110,7 +117,8 @@ impl Shard {
         self.used -= 1;
         let (mut hole, mut next) = (at, self.next(at));
         while self.slots[next].place != EMPTY {
-            // It may go no further forward than its home.
+            // A slot must never be moved to a position before its home position, where the search
+            // for its key starts.
             if distance(self.home(self.slots[next].hash), next) >= distance(hole, next) {
                 self.slots[hole] = self.slots[next];
                 hole = next;
@@ -123,7 +131,7 @@ impl Shard {
         }
     }
 
-    /// A new shard with the keys whose hashes are wanted, and no garbage.
+    /// Returns a new, garbage-free shard with the keys whose hashes satisfy `is_wanted`.
     pub(super) fn filtered(&self, is_wanted: impl Fn(u32) -> bool) -> Self {
         let wanted = self.used_slots(is_wanted);
         let mut shard = self.empty_with_room(wanted.len());
@@ -138,21 +146,22 @@ impl Shard {
         shard
     }
 
-    /// All keys, in the order of their slots.
+    /// Returns all keys and their locations, in slot order.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&[u8], Place)> {
         let used = self.used_slots(|_| true).into_iter();
         used.map(|at| (&self.keys[self.key_range(at)], self.place(at)))
     }
 
-    /// Loads the first slots that a search for this hash reads. The result means nothing.
+    /// Prefetches the first slots that a search for `hash` reads. The return value is meaningless.
     #[inline]
     pub(super) fn touch_slots(&self, hash: u32) -> u32 {
         let load = |at: usize| self.slots.get(at).map_or(0, |slot| slot.hash);
-        // The fourth may be in the next cache line.
+        // The fourth slot may be in the next cache line.
         load(self.home(hash)) ^ load(self.home(hash) + 3)
     }
 
-    /// The buffer from the key with this hash on, or else its last byte, after which a new key goes.
+    /// Returns the part of the buffer that starts at the first key with this hash. If there is no
+    /// such key, returns the buffer's last byte, because a new key would be stored just after it.
     #[inline]
     pub(super) fn likely_key(&self, hash: u32) -> &[u8] {
         let start = match self.first_with(hash) {
@@ -162,12 +171,13 @@ impl Shard {
         &self.keys[start..]
     }
 
-    /// Bytes of memory, the same in every copy: spare capacity is left out.
+    /// Returns the memory use in bytes. Spare capacity is excluded, so that every clone reports the
+    /// same value.
     pub(super) fn bytes(&self) -> usize {
         self.slots.len() * size_of::<Slot>() + self.keys.len()
     }
 
-    /// Every key is found and there once, and the counts are right.
+    /// Asserts that every key can be found and occurs only once, and that the counts are correct.
     pub(super) fn verify(&self, hash_of: impl Fn(&[u8]) -> u32) {
         let mut bytes = self.garbage_bytes;
         for at in self.used_slots(|_| true) {
@@ -180,7 +190,7 @@ impl Shard {
         assert_eq!(bytes, self.keys.len(), "bytes of a shard's keys");
     }
 
-    /// The slot where the search for a hash begins.
+    /// Returns the slot at which the search for `hash` starts.
     #[inline]
     fn home(&self, hash: u32) -> usize {
         ((u64::from(hash) * self.slots.len() as u64) >> u32::BITS) as usize
@@ -195,7 +205,7 @@ impl Shard {
         }
     }
 
-    /// The first slot with this hash between `at` and the next empty slot.
+    /// Returns the first slot with this hash between `at` and the next empty slot.
     #[inline]
     fn next_with(&self, hash: u32, mut at: usize) -> Option<usize> {
         while self.slots.get(at).filter(|slot| slot.place != EMPTY)?.hash != hash {
@@ -206,7 +216,7 @@ impl Shard {
 
     fn used_slots(&self, is_wanted: impl Fn(u32) -> bool) -> Vec<usize> {
         let (mut found, mut count) = (vec![0; self.used + 1], 0);
-        // Without a branch, which would be mispredicted for every second slot.
+        // This loop avoids a branch, which would be mispredicted for about half of the slots.
         for (at, slot) in self.slots.iter().enumerate() {
             found[count] = at;
             count += usize::from((slot.place != EMPTY) & is_wanted(slot.hash));
@@ -222,7 +232,7 @@ impl Shard {
         start..start + length
     }
 
-    /// All bytes of the buffer that belong to a slot.
+    /// Returns the range of the buffer that belongs to a slot.
     #[inline]
     fn extent(&self, at: usize) -> Range<usize> {
         let slot = self.slots[at];
@@ -247,7 +257,7 @@ impl Shard {
         slot
     }
 
-    /// Fills the first free slot from this one's home.
+    /// Stores `slot` in the first free position at or after its home position.
     #[inline]
     fn put(&mut self, slot: Slot) {
         let mut at = self.home(slot.hash);
@@ -268,8 +278,10 @@ impl Shard {
         *self = grown;
     }
 
-    /// An empty shard for at least so many keys as long as this one's. Sizes go 4, 6, 8, 12, 16 …, since doubling leaves too much
-    /// unused. Slots and buffer are allocated together, so that the allocator gets both back together and can reuse the space.
+    /// Returns an empty shard with room for at least `keys` keys of this shard's average length.
+    /// Sizes grow as 4, 6, 8, 12, 16 and so on, because doubling wastes too much space. The slots
+    /// and the buffer are allocated together, so that they are also freed together and the
+    /// allocator can reuse the space.
     fn empty_with_room(&self, keys: usize) -> Self {
         let mut slots = SLOTS_MIN;
         while keys_max(slots) < keys {
@@ -284,13 +296,14 @@ impl Shard {
     }
 }
 
-/// A sixth of the slots stay empty, so that searches end soon.
+/// Returns the maximum number of keys that fit in `slots` slots. One sixth of the slots stay empty
+/// to keep searches short.
 #[inline]
 fn keys_max(slots: usize) -> usize {
     slots * 5 / 6
 }
 
-/// A place as its slot holds it, or [`WIDE`].
+/// Packs a location for storage in a slot, or returns [`WIDE`] if it does not fit.
 #[inline]
 fn pack(place: Place) -> u64 {
     assert!(place.bytes > 0, "a record without bytes");

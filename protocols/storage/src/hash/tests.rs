@@ -1,4 +1,4 @@
-//! Nasty cases by name, and the parts by themselves.
+//! Tests of specific edge cases and of the engine's individual components.
 
 use std::collections::BTreeMap;
 
@@ -36,7 +36,7 @@ fn content(engine: &mut HashEngine, disk: &mut SimDisk, at: Option<SnapshotId>) 
     rows
 }
 
-/// Writes until so many segments are frozen; the keys are written over and over.
+/// Overwrites the same keys repeatedly until `frozen` segments are frozen.
 fn fill(engine: &mut HashEngine, disk: &mut SimDisk, frozen: usize) {
     for i in 0.. {
         if engine.order.len() > frozen {
@@ -84,7 +84,8 @@ fn put_delete_put_and_then_a_merge_leaves_the_last_put() {
 fn a_tombstone_stays_while_an_older_segment_holds_the_key_and_goes_with_it() {
     let mut disk = instant_disk();
     let mut engine = open(&mut disk);
-    // The oldest segment lives, but for the key that is deleted later, and is too long for a run.
+    // All records in the oldest segment stay live, except for the key that is deleted later. The
+    // segment is too large to be included in a merge run.
     let deleted = Bytes::from_static(b"deleted");
     engine
         .put(&mut disk, deleted.clone(), Bytes::new())
@@ -108,7 +109,8 @@ fn a_tombstone_stays_while_an_older_segment_holds_the_key_and_goes_with_it() {
     let mut again = open(&mut disk);
     let got = again.get(&mut disk, b"deleted", None);
     assert_eq!(got, Ok(None), "resurrected at the start");
-    // When the oldest segment is merged too, nothing is left that the tombstone would hide.
+    // Once the oldest segment has also been merged, no older record of the key remains, so the
+    // tombstone is no longer needed.
     for i in 0..2 {
         again.put(&mut disk, key(100 + i), value(9)).unwrap();
     }
@@ -134,7 +136,7 @@ fn snapshots_are_held_through_merges_and_the_removal_of_files_and_then_space_com
     assert_eq!(content(&mut engine, &mut disk, Some(snapshot)), before);
     let held = engine.stats();
     assert!(engine.segments.len() > engine.order.len(), "files are kept");
-    // A later snapshot needs none of them.
+    // A later snapshot needs none of the replaced files.
     let later = engine.snapshot();
     engine.release(snapshot);
     merge_all(&mut engine, &mut disk);
@@ -267,7 +269,7 @@ fn a_damaged_hint_and_a_hint_of_another_segment_are_passed_over() {
         let mut again = open(&mut disk);
         assert_eq!(content(&mut again, &mut disk, None), expected, "byte {at}");
     }
-    // The hint of another segment, under this one's name, is sound in itself.
+    // Store another segment's hint, which is otherwise valid, under this segment's name.
     let other = hints.get(1).map(|name| disk.bytes_of(name).to_vec());
     if let Some(other) = other {
         *disk.bytes_of(hint) = other;
@@ -285,20 +287,20 @@ fn a_torn_tail_is_cut_off_and_damage_in_the_middle_is_refused_with_its_place() {
     let expected = content(&mut engine, &mut disk, None);
     let active = engine.active().log.name().to_owned();
     let frozen = engine.in_order().next().unwrap().log.name().to_owned();
-    // Garbage and zeros behind the active segment.
+    // Append garbage or zeros to the active segment.
     for tail in [&[0; 100][..], b"garbage", &[0xff; 600]] {
         let mut disk = disk.clone();
         disk.bytes_of(&active).extend_from_slice(tail);
         let (mut again, recovery) = HashEngine::open(&mut disk, &tiny()).unwrap();
         assert_eq!(recovery.torn_bytes, tail.len() as u64);
         assert_eq!(content(&mut again, &mut disk, None), expected);
-        // And a second opening after it.
+        // Opening the store a second time finds no torn tail.
         assert_eq!(
             HashEngine::open(&mut disk, &tiny()).unwrap().1.torn_bytes,
             0
         );
     }
-    // Any byte of a frozen segment, its last ones included.
+    // Corrupt each byte of a frozen segment in turn, including its last bytes.
     let length = disk.bytes_of(&frozen).len();
     for at in 0..length {
         let mut disk = disk.clone();
@@ -312,7 +314,7 @@ fn a_torn_tail_is_cut_off_and_damage_in_the_middle_is_refused_with_its_place() {
         }
         assert_eq!(*disk.bytes_of(&frozen), before, "nothing is changed");
     }
-    // A frozen segment that lost its end.
+    // Truncate a frozen segment.
     let mut short = disk.clone();
     short.bytes_of(&frozen).truncate(80);
     let refused = HashEngine::open(&mut short, &tiny()).map(|_| ());
@@ -434,7 +436,7 @@ fn the_log_is_shipped_across_segments_until_a_merge_has_dropped_it() {
     copy.verify(&mut copy_disk).unwrap();
     let expected = content(&mut engine, &mut disk, None);
     assert_eq!(content(&mut copy, &mut copy_disk, None), expected);
-    // A gap, another engine's log, and a damaged slice are refused.
+    // A gap, another engine's log and a damaged slice are all rejected.
     engine.put(&mut disk, key(1), value(1)).unwrap();
     engine.put(&mut disk, key(1), value(2)).unwrap();
     let gap = engine.log_since(&mut disk, Lsn(end.0 + 1), 300).unwrap();
@@ -518,7 +520,7 @@ fn removed_keys_leave_the_others_to_be_found_and_their_bytes_come_back() {
 #[test]
 fn keys_of_one_hash_are_told_apart() {
     let key = |i: u32| Bytes::from(format!("{i:08}"));
-    // Of so many hashes of 32 bits some are alike.
+    // With this many keys, some of the 32-bit hashes collide.
     let mut by_hash = BTreeMap::new();
     let mut alike = (0..400_000).filter_map(|i| {
         let hash = xxhash_rust::xxh3::xxh3_64(&key(i)) as u32;
@@ -625,7 +627,8 @@ proptest! {
     fn the_directory_does_what_a_map_does(
         steps in proptest::collection::vec((0..60_u32, any::<bool>(), 0..9_u32), 0..400)
     ) {
-        // The largest place that fits a slot, and places that are one too large in each field.
+        // Use the largest location that fits in a slot, and locations that exceed the limit of each
+        // field by one.
         let place = |i: u32| match i {
             0..4 => Place {
                 offset: (1 << 28) - u64::from(i != 1),

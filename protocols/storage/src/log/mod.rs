@@ -1,10 +1,11 @@
-//! The append-only log: a database of two functions.
+//! The append-only log, a database that consists of two functions.
 //!
-//! *Designing Data-Intensive Applications*, chapter 3, begins with the simplest database there is: `db_set` appends a
-//! line to a file, and `db_get` looks for the last line with the key. This is that database, correct under crash. Its
-//! writes are as fast as a disk can be, because nothing is faster than appending. Its reads are as slow as can be,
-//! because there is no index: `get` reads the log backwards until it meets the key, and for an absent key it reads it
-//! all. Every index that a later engine keeps is a trade against this baseline.
+//! Chapter 3 of *Designing Data-Intensive Applications* begins with the simplest possible database:
+//! `db_set` appends a line to a file, and `db_get` finds the last line with the key. This engine is
+//! a crash-safe version of that database. Writes are as fast as the disk allows, because nothing is
+//! faster than appending. Reads are very slow because there is no index: `get` reads the log
+//! backwards until it finds the key, and reads the whole log if the key is absent. The indexes of
+//! all later engines are trade-offs against this baseline.
 //!
 //! ```text
 //!   put a 1   put b 7   delete a   put c 4   put b 8
@@ -14,10 +15,11 @@
 //!                      ▲ a snapshot is a length: get b at it reads back from here, and finds 7
 //! ```
 //!
-//! # The bytes
+//! # File format
 //!
-//! One file, `PREFIXengine.log`, framed as [`frame`](super::frame) says, with the magic `seedblog` and version 1. The
-//! payload of a frame is one batch of changes in the form that all engines with a log share:
+//! The engine has one file, `PREFIXengine.log`, in the format described in [`frame`](super::frame),
+//! with the magic `seedblog` and version 1. Each frame's payload is one batch of changes, in the
+//! encoding shared by all engines that have a log:
 //!
 //! ```text
 //!   put           1u8 · length of the key u32 · length of the value u32 · key · value     (numbers little-endian)
@@ -26,33 +28,38 @@
 //!   delete from   3u8 · length of from u32 · from                                         from ≤ keys
 //! ```
 //!
-//! A batch is whole after a crash or gone, and within it the later change wins.
+//! A batch is atomic across a crash. Within a batch, the later change wins.
 //!
-//! # What it costs
+//! # Costs
 //!
-//! For n keys of one record each, in a log of B bytes:
+//! The table assumes n keys with one record each, in a log of B bytes:
 //!
 //! | operation | disk | memory |
 //! |---|---|---|
 //! | write | one append | the batch |
-//! | get | on average half the log for a present key, all of it for an absent one | 64 KiB, or the longest frame |
-//! | scan | all of it, whatever the limit; each page of a scan in pages again | the rows that it gives |
-//! | open | all of it | 64 KiB, or the longest frame |
-//! | ship what came after a position | what is shipped, twice | the slice |
-//! | space | every version ever written: there is no compaction | |
+//! | get | half the log on average for a present key, the whole log for an absent key | 64 KiB, or the longest frame |
+//! | scan | the whole log for each page, regardless of the limit | the returned rows |
+//! | open | the whole log | 64 KiB, or the longest frame |
+//! | ship the log after a position | the shipped bytes, twice | the slice |
+//! | space | every version ever written, because there is no compaction | |
 //!
-//! Reads go back in chunks that double from 4 KiB to 64 KiB, and check every frame they pass. On a simulated disk, `get` and `scan` pay
-//! for these reads in virtual time but do not copy or parse their bytes (`shortcut.rs`).
+//! Reads move backwards in chunks that double from 4 KiB to 64 KiB, and verify every frame that
+//! they pass. On a simulated disk, `get` and `scan` pay for these reads in virtual time but do not
+//! copy or parse their bytes (`shortcut.rs`).
 //!
 //! # Invariants
 //!
-//! - Bytes of the log never change once appended; so a snapshot is a length, costs nothing, and holds back nothing.
-//! - A position ([`Lsn`]) is a number of batches. An engine that applied another's log has the same positions, though its
-//!   file may have other bytes: how often it was synced shows in it.
-//! - `write` returns only after the whole frame is in the file; it is durable once a sync that began later is done.
+//! - The log's bytes never change once appended. A snapshot is therefore just a length, costs
+//!   nothing and retains no extra data.
+//! - A position ([`Lsn`]) is a count of batches. An engine that has applied another engine's log
+//!   has the same positions, but its file may differ, because the file also reflects how often it
+//!   was synced.
+//! - `write` returns only after the whole frame is in the file. The frame is durable once a later
+//!   sync completes.
 //!
-//! What real systems do and this does not: start a new segment at some size, merge old segments, and keep an index in
-//! memory. The next engine of the book, the hash-indexed log, does all three.
+//! Unlike real systems, this engine does not start a new segment at a size limit, merge old
+//! segments or keep an index in memory. The book's next engine, the hash-indexed log, does all
+//! three.
 
 mod newest;
 mod shortcut;
@@ -78,7 +85,7 @@ use super::{
     bytes_of, check_batch,
 };
 
-/// What the header of the engine's file says.
+/// The file kind recorded in the header of the engine's file.
 pub const FILE_KIND: FileKind = FileKind {
     magic: *b"seedblog",
     version: 1,
@@ -91,9 +98,9 @@ pub struct LogEngine {
     log: FrameLog,
     durability: Durability,
     planted: Planted,
-    /// In batches.
+    /// The written and durable positions, counted in batches.
     positions: Positions,
-    /// Each snapshot is the length of the log when it was taken.
+    /// The open snapshots, each stored as the length of the log when it was taken.
     snapshots: Snapshots<u64>,
     shortcut: Shortcut,
     user_bytes: u64,
@@ -101,7 +108,8 @@ pub struct LogEngine {
 }
 
 impl LogEngine {
-    /// Opens the engine's file, or makes it, and recovers. All that was found is durable when this returns.
+    /// Opens and recovers the engine's file, or creates it. All recovered data is durable when this
+    /// function returns.
     pub fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
@@ -155,13 +163,15 @@ impl LogEngine {
         value.map_err(|(offset, what)| self.log.corrupt(offset, &what))
     }
 
-    /// Makes the reads of a backward walk whose outcome the shortcut has predicted.
+    /// Performs the disk reads of a backward traversal whose outcome `Shortcut` has already
+    /// predicted.
     fn pay_for_walk(&mut self, disk: &mut dyn Disk, walked: Range<u64>) -> Result<(), EngineError> {
         let frame_around = |offset| self.shortcut.frame_around(offset);
         self.log.skip_back(disk, walked, frame_around)
     }
 
-    /// One batch was appended.
+    /// Advances the position after a batch has been appended, and syncs if every write must be
+    /// durable.
     fn appended(&mut self, disk: &mut dyn Disk, user_bytes: u64) -> Result<Lsn, EngineError> {
         self.user_bytes += user_bytes;
         self.positions.advance(1);
@@ -172,8 +182,9 @@ impl LogEngine {
         Ok(self.positions.end())
     }
 
-    /// The offset of the frame with the first batch after `from`, which must not be past the end: looked for from the
-    /// end, since who asks has usually been told almost all.
+    /// Returns the offset of the frame that contains the first batch after `from`. `from` must not
+    /// be past the end of the log. Searches backwards, because the caller usually has almost all of
+    /// the log already.
     fn offset_of(&mut self, disk: &mut dyn Disk, from: Lsn) -> Result<u64, EngineError> {
         let end = self.log.end();
         let mut newer = self.positions.end().0 - from.0;
@@ -301,7 +312,7 @@ impl Engine for LogEngine {
         self.snapshots.release(snapshot);
     }
 
-    /// There is no work but what is asked for: nothing is ever dropped.
+    /// Does nothing. The engine never drops data, so it has no background work.
     fn maintain(&mut self, _: &mut dyn Disk, _: u64) -> Result<Progress, EngineError> {
         Ok(Progress::IDLE)
     }
@@ -343,7 +354,8 @@ impl Engine for LogEngine {
         Ok(self.positions.end())
     }
 
-    /// The number of keys is not known without a scan.
+    /// Returns the engine's statistics. The number of keys is omitted, because counting them needs
+    /// a scan.
     fn stats(&self) -> EngineStats {
         EngineStats {
             durability: self.durability,
@@ -407,7 +419,8 @@ impl Engine for LogEngine {
     }
 }
 
-/// What the last change that says anything about `key` leaves of it, if there is one: its value, or `None` for a delete.
+/// Finds the last change in `payload` that affects `key`, if any, and returns the resulting value.
+/// The inner option is `None` for a delete.
 fn newest_of<'a>(payload: &'a [u8], key: &[u8]) -> Result<Option<Option<&'a [u8]>>, String> {
     let mut newest = None;
     for change in batch::changes(payload) {
@@ -416,7 +429,7 @@ fn newest_of<'a>(payload: &'a [u8], key: &[u8]) -> Result<Option<Option<&'a [u8]
     Ok(newest)
 }
 
-/// Bytes of keys and values in a payload.
+/// Returns the total size in bytes of the keys and values in a payload.
 fn user_bytes(payload: &[u8]) -> Result<u64, String> {
     let mut bytes = 0;
     for change in batch::changes(payload) {
@@ -436,11 +449,11 @@ fn dump_batch(payload: &[u8], line: &mut dyn FnMut(&str)) -> Result<(), String> 
     Ok(())
 }
 
-/// Hands on every change that stands in a whole frame.
+/// Recovers every change that is in an intact frame.
 pub(super) fn salvage(salvage: &mut Salvage<'_>) -> Result<(), EngineError> {
     let name = salvage.name("engine.log");
     each_payload(salvage, &name, |payload, on_change| {
-        // What its checksum says is whole is well formed.
+        // A payload with a valid checksum is well formed.
         let mut changes = batch::changes(payload).map_while(Result::ok);
         changes.try_for_each(|change| on_change(change.to_change()))
     })

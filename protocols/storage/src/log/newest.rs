@@ -1,10 +1,11 @@
-//! The rows of a scan, from a log that is read backwards.
+//! Collects the rows of a scan while the log is read backwards.
 //!
-//! Of each key the first change that is met is the newest, and nothing older counts. Once there are as many rows as are asked for, keys behind
-//! the last of them don't matter any more, so that a short scan of a long log remembers little.
+//! The first change encountered for each key is the newest, and older changes are ignored. Once the
+//! requested number of rows has been collected, keys beyond the last row are ignored too, so a
+//! short scan of a long log needs little memory.
 //!
-//! A log that was loaded in the order of its keys is sorted already: as long as each batch ends before the next one begins, nothing is
-//! looked up.
+//! A log that was loaded in key order is already sorted. No lookups are needed as long as each
+//! batch's keys all precede those of the next batch.
 
 use std::collections::BTreeMap;
 
@@ -18,16 +19,18 @@ pub(super) struct Newest<'a> {
     bounds: Bounds<'a>,
     direction: ScanDirection,
     limit: usize,
-    /// The newest value of each key that matters; `None`: it was deleted.
+    /// The newest value of each relevant key, or `None` if the key was deleted.
     keys: BTreeMap<Bytes, Option<Bytes>>,
-    /// Keys with a value.
+    /// The number of keys that have a value.
     live: usize,
-    /// Rows that stand before all of `keys`, the greatest first, as long as batches come in order.
+    /// Rows that sort before all of `keys`, in descending order. This is used only while batches
+    /// arrive in order.
     sorted: Vec<Row>,
     is_sorted: bool,
-    /// Ranges that were deleted later than what comes.
+    /// The ranges deleted by batches that have already been read. These deletions override the
+    /// older batches that have yet to be read.
     deleted: Vec<(Bytes, Option<Bytes>)>,
-    /// The last row that can be asked for: keys behind it don't matter.
+    /// The key of the last row that the scan can return. Keys beyond it are ignored.
     last: Option<Bytes>,
 }
 
@@ -36,19 +39,20 @@ impl<'a> Newest<'a> {
         Self {
             bounds,
             direction,
-            // One more says where to go on.
+            // One extra row provides the key at which to resume.
             limit: limit.saturating_add(1),
             keys: BTreeMap::new(),
             live: 0,
             sorted: Vec::new(),
-            // A short scan would hold more than it needs.
+            // In a scan with a limit, the fast path for sorted batches would keep more rows than
+            // necessary.
             is_sorted: limit == usize::MAX,
             deleted: Vec::new(),
             last: None,
         }
     }
 
-    /// Takes in the changes of a batch, which is older than all before it.
+    /// Adds the changes of a batch, which must be older than all batches added so far.
     pub(super) fn take_in(&mut self, payload: &[u8]) -> Result<(), String> {
         if self.is_sorted {
             let payload = Bytes::copy_from_slice(payload);
@@ -74,7 +78,8 @@ impl<'a> Newest<'a> {
         Ok(())
     }
 
-    /// Takes in a batch that ends before the rows that there are, and ascends; false: it does not.
+    /// Adds a batch whose keys are in ascending order and precede all the collected rows. Returns
+    /// `false` if the batch is not of this form.
     fn take_in_sorted(&mut self, payload: &Bytes) -> Result<bool, String> {
         let begin = self.sorted.len();
         for change in batch::changes(payload) {
@@ -124,7 +129,7 @@ impl<'a> Newest<'a> {
         }
     }
 
-    /// Lets go of what stands behind the last row that can be asked for.
+    /// Discards the keys beyond the last row that the scan can return.
     fn let_go(&mut self) {
         while self.live >= self.limit {
             let last = match self.direction {
@@ -143,7 +148,7 @@ impl<'a> Newest<'a> {
         }
     }
 
-    /// Moves the rows to `out`; the key of the first that is left out.
+    /// Moves the rows to `out`, and returns the key of the first omitted row.
     pub(super) fn finish(mut self, out: &mut Vec<Row>) -> Option<Bytes> {
         if self.is_sorted {
             if self.direction == ScanDirection::Forward {
@@ -166,7 +171,7 @@ impl<'a> Newest<'a> {
     }
 }
 
-/// Moves at most `limit` of `rows` to `out`; the key of the first that is left out.
+/// Moves at most `limit` rows to `out`, and returns the key of the first omitted row.
 pub(super) fn take_rows(
     mut rows: impl Iterator<Item = Row>,
     limit: usize,

@@ -1,13 +1,16 @@
-//! Simulating a scan of the log without performing it.
+//! Simulates a scan of the log without performing it.
 //!
-//! The engine has no index, and a simulated node must pay for that. The host need not: if it copied and checked every byte too, a run
-//! would cost operations × keys of real time. So the host keeps an index that is no part of the model. The index predicts the result, and the
-//! frame at which the scan stops. The engine then makes the scan's reads without receiving their bytes. Virtual time, counters, read
-//! errors and crash points stay exactly the same.
+//! The engine has no index, so a simulated node must pay the cost of scanning the log. The host
+//! need not pay that cost in real time. If it also copied and checked every byte, a run would take
+//! real time proportional to operations × keys. The host therefore keeps its own index, outside the
+//! model, which predicts the result of a scan and the frame at which the scan stops. The engine
+//! then issues the scan's reads without receiving their bytes. Virtual time, counters, read errors
+//! and crash points are exactly the same as in a real scan.
 //!
-//! The index is built from the bytes on the disk, not from what the engine wrote, and is rebuilt when any of them change. There is no
-//! prediction, and the scan is real, on a real directory, while reads may be stale, if a frame is damaged, and for a snapshot
-//! that later writes have made out of date.
+//! The index is built from the bytes on the disk rather than from what the engine wrote, and is
+//! rebuilt when any of those bytes change. The engine falls back to a real scan in four cases: when
+//! it runs on a real directory, when reads may be stale, when a frame is corrupt, and when it reads
+//! from a snapshot that later writes have made out of date.
 
 use std::ops::{Bound, Range};
 
@@ -20,49 +23,50 @@ use crate::batch::{self, ChangeView};
 use crate::frame::{FILE_HEADER_BYTES, FRAME_HEADER_BYTES, FRAME_OVERHEAD_BYTES, FrameLog};
 use crate::{Bounds, Row, ScanDirection};
 
-/// A shorter log is scanned in less time than it is indexed.
+/// The minimum size at which a log is indexed. Scanning a shorter log is faster than indexing it.
 const INDEXED_BYTES_MIN: u64 = 16 * 1024;
 
-/// The host's index of a log. Forks share it.
+/// The host's index of a log, which is shared between forks.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Shortcut {
     /// The revision of the file that the index describes.
     revision: u64,
-    /// Whether the frame after the indexed ones is damaged.
+    /// Whether the frame after the last indexed frame is corrupt.
     is_damaged: bool,
-    /// The end of each frame, by its offset.
+    /// Maps each frame's start offset to its end offset.
     frames: OrdMap<u64, u64>,
-    /// The newest put or delete of each key, unless a later range has deleted the key.
+    /// The newest put or delete of each key, unless a later range delete covers the key.
     newest: OrdMap<Bytes, Location>,
-    /// Oldest first.
+    /// The range deletes, oldest first.
     deleted_ranges: Vector<DeletedRange>,
 }
 
 #[derive(Clone, Debug)]
 struct Location {
-    /// The offset of the change's frame.
+    /// The offset of the frame that contains the change.
     frame: u64,
-    /// The extent of the value in the file; `None` for a delete.
+    /// The byte range of the value in the file, or `None` for a delete.
     value: Option<Range<u64>>,
 }
 
-/// The outcome of a search for one key.
+/// The predicted outcome of a search for one key.
 pub(super) struct Prediction {
-    /// The offset of the last frame that it reads.
+    /// The offset of the last frame that the search reads.
     pub(super) stops_at: u64,
     pub(super) value: Option<Bytes>,
 }
 
 #[derive(Clone, Debug)]
 struct DeletedRange {
-    /// The offset of its frame.
+    /// The offset of the frame that contains the range delete.
     frame: u64,
     from: Bytes,
     to: Option<Bytes>,
 }
 
 impl Shortcut {
-    /// The outcome of a search for `key` backwards from `end`; `None` if only a real search can tell.
+    /// Predicts the outcome of searching backwards from `end` for `key`. Returns `None` if a real
+    /// search is needed.
     pub(super) fn predict_get(
         &mut self,
         log: &FrameLog,
@@ -85,7 +89,8 @@ impl Shortcut {
         })
     }
 
-    /// The rows of a scan of the whole log, and the key of the first row that is left out; `None` if only a real scan can tell.
+    /// Predicts the rows of a scan of the whole log, and the key of the first omitted row. Returns
+    /// `None` if a real scan is needed.
     pub(super) fn predict_scan(
         &mut self,
         log: &FrameLog,
@@ -109,13 +114,14 @@ impl Shortcut {
         Some((rows, resume))
     }
 
-    /// The extent of the indexed frame that contains `offset`.
+    /// Returns the byte range of the indexed frame that contains `offset`.
     pub(super) fn frame_around(&self, offset: u64) -> Range<u64> {
         let (start, end) = self.frames.get_prev(&offset).expect("the log is indexed");
         *start..*end
     }
 
-    /// Indexes the frames that are new; `None` if the log is short, or cannot be indexed to its end.
+    /// Indexes any new frames. Returns `None` if the log is too short or cannot be indexed to its
+    /// end.
     fn catch_up(&mut self, log: &FrameLog, disk: &dyn Disk) -> Option<()> {
         if log.end() < INDEXED_BYTES_MIN {
             return None;
@@ -139,7 +145,7 @@ impl Shortcut {
         (!self.is_damaged).then_some(())
     }
 
-    /// Indexes a frame and returns its end; `None` if its payload is malformed.
+    /// Indexes a frame and returns its end offset, or `None` if its payload is malformed.
     fn add_frame(&mut self, frame: u64, payload: &[u8]) -> Option<u64> {
         let extent = |value: &[u8]| {
             let within = value.as_ptr().addr() - payload.as_ptr().addr();

@@ -1,4 +1,5 @@
-//! A simulated scan has the results and the simulated cost of a real one, and a fraction of its real cost.
+//! Checks that a simulated scan has the same results and simulated cost as a real scan, at a
+//! fraction of the real cost.
 
 use seedbed_sim::{
     Chance, DiskConfig, DiskFault, DiskFaultKind, FaultId, FilePattern, NodeId, Seed, SimDisk,
@@ -8,7 +9,7 @@ use seedbed_sim::{
 use super::*;
 use crate::tests::failing::FailingDisk;
 
-/// An engine with its disk, which counts the bytes that the host copies.
+/// An engine with a disk that counts the bytes that the host copies.
 struct Store {
     engine: LogEngine,
     disk: FailingDisk,
@@ -24,7 +25,8 @@ impl Store {
         Self { engine, disk }
     }
 
-    /// Performs random operations, with a fault in the middle. Returns each result with the simulated cost so far.
+    /// Performs random operations, injecting a fault partway through. Returns each result with the
+    /// simulated cost up to that point.
     fn exercise(&mut self, seed: u64, fault: Option<DiskFaultKind>) -> Vec<String> {
         let Self { engine, disk } = self;
         let mut random = Stream::named(Seed(seed), "operations");
@@ -53,7 +55,7 @@ impl Store {
                 }
                 3 => format!("{:?}", snapshot.insert(engine.snapshot())),
                 4..11 => {
-                    // Some frames are longer than the longest read.
+                    // Some frames must be longer than the longest single read.
                     let most = if random.below(25) == 0 { 90_000 } else { 900 };
                     let value = vec![step as u8; random.below(most) as usize];
                     format!("{:?}", engine.put(disk, key(&mut random), value.into()))

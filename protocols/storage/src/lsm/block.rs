@@ -1,16 +1,18 @@
-//! Blocks: runs of entries in key order, small enough to be read for one of them.
+//! Blocks of entries in key order. Each block is small enough to be read in full for a single
+//! lookup.
 //!
-//! An entry leaves out what its key has in common with the key before it, so neighbours like `user:1001` and `user:1002`
-//! cost a few bytes each. At every so-many-th entry, a *restart point*, the whole key is written; the offsets of restart
-//! points stand at the end, and a search goes by halves over them before it reads on entry by entry.
+//! Each entry omits the prefix that its key shares with the previous key, so neighbours such as
+//! `user:1001` and `user:1002` take only a few bytes each. At regular intervals, an entry called a
+//! *restart point* stores its whole key. The offsets of the restart points are stored at the end of
+//! the block. A lookup does a binary search over them, and then reads entries sequentially.
 //!
 //! ```text
 //!   entry   shared · unshared · (length of the value << 1 | 1, or 0 for a tombstone) · sequence       (four varints)
 //!           the unshared bytes of the key · the value
-//!   block   entry … entry · offset of each restart point (u32) · how many there are (u32)
+//!   block   entry … entry · offset of each restart point (u32) · number of restart points (u32)
 //! ```
 //!
-//! Entries are in the order of their keys, and versions of one key from the newest to the oldest.
+//! Entries are sorted by key, and the versions of each key from newest to oldest.
 
 use std::ops::Range;
 
@@ -18,7 +20,7 @@ use bytes::Bytes;
 
 use super::{Sequence, varint};
 
-/// Builds the content of a block.
+/// A builder for the contents of a block.
 #[derive(Clone, Debug, Default)]
 pub(super) struct BlockBuilder {
     content: Vec<u8>,
@@ -36,7 +38,7 @@ impl BlockBuilder {
         }
     }
 
-    /// Adds an entry, which must stand after the last one.
+    /// Adds an entry, which must sort after the previous entry.
     pub(super) fn add(&mut self, key: &[u8], sequence: Sequence, value: Option<&[u8]>) {
         let is_restart = self.restarts.is_empty() || self.since_restart == self.restart_interval;
         let shared = if is_restart {
@@ -58,7 +60,7 @@ impl BlockBuilder {
         self.last_key.extend_from_slice(&key[shared..]);
     }
 
-    /// The key that was added last.
+    /// Returns the most recently added key.
     pub(super) fn last_key(&self) -> &[u8] {
         &self.last_key
     }
@@ -67,12 +69,12 @@ impl BlockBuilder {
         self.restarts.is_empty()
     }
 
-    /// Bytes of the block if it were finished now.
+    /// Returns the size in bytes that the block would have if it were finished now.
     pub(super) fn content_bytes(&self) -> usize {
         self.content.len() + 4 * self.restarts.len() + 4
     }
 
-    /// Finishes the block, hands its content to `take`, and begins the next one.
+    /// Finishes the block, passes its contents to `take`, and starts a new block.
     pub(super) fn finish<T>(&mut self, take: impl FnOnce(&[u8]) -> T) -> T {
         for restart in &self.restarts {
             self.content.extend_from_slice(&restart.to_le_bytes());
@@ -87,7 +89,7 @@ impl BlockBuilder {
     }
 }
 
-/// How many bytes two keys have in common at their beginning.
+/// Returns the length in bytes of the common prefix of two keys.
 #[inline]
 pub(super) fn common_prefix(a: &[u8], b: &[u8]) -> usize {
     let most = a.len().min(b.len());
@@ -106,46 +108,48 @@ pub(super) fn common_prefix(a: &[u8], b: &[u8]) -> usize {
     at
 }
 
-/// What a block takes in memory besides its content, on a machine of 64 bits.
+/// The memory overhead of a block on a 64-bit machine, in bytes.
 const BESIDES_CONTENT_BYTES: usize = 40;
 
-/// The content of a block, whose checksum was found right.
+/// The contents of a block whose checksum has been verified.
 #[derive(Clone, Debug)]
 pub(super) struct Block {
     content: Bytes,
-    /// Where the entries end and the restart points begin.
+    /// The offset at which the entries end and the restart points begin.
     entries_end: u32,
     restart_count: u32,
 }
 
-/// One entry as it stands in a block, all but its key.
+/// A decoded block entry, without its reconstructed key.
 #[derive(Clone, Debug)]
 pub(super) struct Entry {
     shared: usize,
     unshared: Range<usize>,
     pub(super) sequence: Sequence,
-    /// Where its value stands; `None` for a tombstone.
+    /// The byte range of the value in the block, or `None` for a tombstone.
     pub(super) value: Option<Range<usize>>,
     end: usize,
 }
 
-/// What a block says of a key.
+/// The result of looking up a key in a block.
 #[derive(Debug)]
 pub(super) enum Found {
-    /// The version that was asked for.
+    /// The requested version was found.
     Version(Sequence, Option<Bytes>),
-    /// There is none here; and none in the next block, if this is the first whose separator is not less than the key.
+    /// The block has no matching version. If this is the first block whose separator is not less
+    /// than the key, the next block has no matching version either.
     Nothing,
-    /// The block ends among the key's versions, all newer than what was asked for: the next block may go on with them.
+    /// The block ends with versions of the key that are all too new. Older versions may follow in
+    /// the next block.
     ReadOn,
 }
 
-/// A block is not of the form it should be, though its checksum was right.
+/// The error for a block that is malformed despite having a valid checksum.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Malformed;
 
 impl Block {
-    /// Takes `content` for a block.
+    /// Interprets `content` as a block.
     pub(super) fn new(content: Bytes) -> Result<Self, Malformed> {
         let (rest, count) = content.split_last_chunk::<4>().ok_or(Malformed)?;
         let restart_count = u32::from_le_bytes(*count);
@@ -162,7 +166,8 @@ impl Block {
         })
     }
 
-    /// Bytes it takes in memory, counted alike on every platform: what a cache lets go hangs on it, and so does what is read.
+    /// Returns the block's size in memory. The result is the same on every platform, because cache
+    /// evictions, and therefore disk reads, depend on it.
     pub(super) fn memory_bytes(&self) -> usize {
         self.content.len() + BESIDES_CONTENT_BYTES
     }
@@ -177,7 +182,7 @@ impl Block {
         u32::from_le_bytes(offset.try_into().expect("four bytes")) as usize
     }
 
-    /// The entry at `at`; `None` at the end.
+    /// Returns the entry at offset `at`, or `None` at the end of the entries.
     #[inline]
     fn entry(&self, at: usize) -> Result<Option<Entry>, Malformed> {
         let entries = self.entries();
@@ -207,7 +212,7 @@ impl Block {
         })
     }
 
-    /// The whole key at a restart point.
+    /// Returns the full key stored at a restart point.
     fn restart_key(&self, index: u32) -> Result<&[u8], Malformed> {
         let entry = self.entry(self.restart(index))?.ok_or(Malformed)?;
         if entry.shared != 0 {
@@ -216,7 +221,8 @@ impl Block {
         Ok(&self.content[entry.unshared])
     }
 
-    /// The last restart point whose key is less than `key`, or the first.
+    /// Returns the last restart point whose key is less than `key`, or the first restart point if
+    /// there is none.
     fn restart_before(&self, key: &[u8]) -> Result<u32, Malformed> {
         let (mut low, mut high) = (0, self.restart_count);
         while high - low > 1 {
@@ -230,8 +236,10 @@ impl Block {
         Ok(low)
     }
 
-    /// The newest version of `key` that is no newer than `most`. No key is put together on the way: as long as an entry
-    /// shares more with the entry before it than that one shared with `key`, it stands before `key` too.
+    /// Finds the newest version of `key` that is no newer than `most`. The search does not
+    /// reconstruct any keys. Instead, it relies on the fact that an entry must also sort before
+    /// `key` if it shares a longer prefix with the previous entry than the previous entry shares
+    /// with `key`.
     pub(super) fn find(&self, key: &[u8], most: Sequence) -> Result<Found, Malformed> {
         let mut at = self.restart(self.restart_before(key)?);
         let mut matched = 0;
@@ -244,7 +252,8 @@ impl Block {
                 if entry.shared > 0 {
                     return Ok(Found::Nothing);
                 }
-                // A restart point: its key is whole, and says nothing of the entry before it.
+                // A restart point stores its whole key, so its shared length of zero says nothing
+                // about how it compares with the previous entry.
                 matched = 0;
             }
             let unshared = &self.content[entry.unshared.clone()];
@@ -260,7 +269,8 @@ impl Block {
         Ok(Found::Nothing)
     }
 
-    /// `entry` is the newest version of `key` here: the newest that is no newer than `most`.
+    /// Finds the newest version of `key` that is no newer than `most`. The search starts at
+    /// `entry`, which is the key's newest version in this block.
     fn version(&self, key: &[u8], mut entry: Entry, most: Sequence) -> Result<Found, Malformed> {
         while entry.sequence > most {
             let Some(next) = self.entry(entry.end)? else {
@@ -280,29 +290,29 @@ impl Block {
         Ok(Found::Version(entry.sequence, value))
     }
 
-    /// The bytes of a value.
+    /// Returns the bytes of a value.
     pub(super) fn slice(&self, range: Range<usize>) -> Bytes {
         self.content.slice(range)
     }
 
-    /// The bytes of a value, borrowed.
+    /// Borrows the bytes of a value.
     pub(super) fn bytes(&self, range: Range<usize>) -> &[u8] {
         &self.content[range]
     }
 }
 
-/// Walks the entries of a block upwards.
+/// A cursor over the entries of a block, in ascending order.
 #[derive(Clone, Debug)]
 pub(super) struct Ascent {
     pub(super) block: Block,
-    /// The key it stands at.
+    /// The key of the current entry.
     pub(super) key: Vec<u8>,
-    /// The entry it stands at.
+    /// The current entry.
     entry: Option<Entry>,
 }
 
 impl Ascent {
-    /// At the first entry.
+    /// Creates a cursor positioned at the first entry.
     pub(super) fn new(block: Block, mut key: Vec<u8>) -> Result<Self, Malformed> {
         key.clear();
         let mut ascent = Self {
@@ -314,7 +324,7 @@ impl Ascent {
         Ok(ascent)
     }
 
-    /// At the first entry whose key is not less than `from`.
+    /// Moves to the first entry whose key is not less than `from`.
     pub(super) fn seek(&mut self, from: &[u8]) -> Result<(), Malformed> {
         let restart = self.block.restart(self.block.restart_before(from)?);
         self.go_to(restart)?;
@@ -324,13 +334,13 @@ impl Ascent {
         Ok(())
     }
 
-    /// The entry it stands at; `None` past the last.
+    /// Returns the current entry, or `None` if the cursor is past the last entry.
     #[inline]
     pub(super) fn entry(&self) -> Option<&Entry> {
         self.entry.as_ref()
     }
 
-    /// On to the next entry.
+    /// Moves to the next entry.
     #[inline]
     pub(super) fn advance(&mut self) -> Result<(), Malformed> {
         match &self.entry {
@@ -354,20 +364,22 @@ impl Ascent {
     }
 }
 
-/// Walks the entries of a block downwards: it reads a stretch between two restart points upwards, and gives it back from
-/// its end.
+/// A cursor over the entries of a block, in descending order. It decodes each restart interval (the
+/// entries between two restart points) forwards, and then yields those entries in reverse.
 #[derive(Clone, Debug)]
 pub(super) struct Descent {
     pub(super) block: Block,
-    /// The restart point where the stretch begins.
+    /// The restart point at which the current restart interval begins.
     restart: u32,
-    /// The entries of the stretch up to the one it stands at, each with where its key begins in `keys`.
+    /// The entries of the current restart interval up to the current entry, each with the offset of
+    /// its key in `keys`.
     stretch: Vec<(Entry, usize)>,
     keys: Vec<u8>,
 }
 
 impl Descent {
-    /// At the last entry whose key is less than `to`; at the last of all for `None`.
+    /// Creates a cursor positioned at the last entry whose key is less than `to`, or at the block's
+    /// last entry if `to` is `None`.
     pub(super) fn new(block: Block, to: Option<&[u8]>) -> Result<Self, Malformed> {
         let restart = match to {
             Some(to) => block.restart_before(to)?,
@@ -383,13 +395,13 @@ impl Descent {
         Ok(descent)
     }
 
-    /// The entry it stands at and its key; `None` before the first.
+    /// Returns the current entry and its key, or `None` if the cursor is before the first entry.
     pub(super) fn entry(&self) -> Option<(&[u8], &Entry)> {
         let (entry, begin) = self.stretch.last()?;
         Some((&self.keys[*begin..], entry))
     }
 
-    /// On to the entry before.
+    /// Moves to the previous entry.
     pub(super) fn advance(&mut self) -> Result<(), Malformed> {
         if let Some((_, begin)) = self.stretch.pop() {
             self.keys.truncate(begin);
@@ -472,7 +484,7 @@ mod tests {
         out
     }
 
-    /// Versions in the order of a block.
+    /// Generates versions, sorted as they are in a block.
     fn some_versions() -> impl Strategy<Value = Vec<Version>> {
         let key = proptest::collection::vec(prop_oneof![Just(0_u8), Just(b'a'), Just(0xff)], 0..6);
         let value = proptest::option::of(proptest::collection::vec(any::<u8>(), 0..40));

@@ -1,28 +1,30 @@
-//! Bloom filters: a table says "surely not here" about most keys it does not have, without a read.
+//! Bloom filters, which let a table rule out most absent keys without a disk read.
 //!
-//! A filter is a row of bits. A key sets k of them, chosen by its hash; a key whose k bits are not all set was never added.
-//! With b bits for each key, all k bits of an absent key are set by chance with a probability of
-//!
-//! ```text
-//!   p = (1 − e^(−k/b))^k          least at k = b · ln 2: 10 bits and 7 probes give 0.82 %
-//! ```
-//!
-//! (Bloom, *Space/Time Trade-offs in Hash Coding with Allowable Errors*, CACM 1970.) The k places are `h1 + i · h2` of one
-//! 128-bit hash, which is as good as k hashes (Kirsch and Mitzenmacher, *Less Hashing, Same Performance*, ESA 2006).
+//! A filter is a bit array. Each key sets k bits, chosen by its hash, so a key whose k bits are not
+//! all set was never added. With b bits per key, the probability of a false positive is:
 //!
 //! ```text
-//!   filter   number of probes (u8) · bits, the lowest of the first byte first
+//!   p = (1 − e^(−k/b))^k          minimal at k = b · ln 2: 10 bits and 7 probes give 0.82 %
 //! ```
 //!
-//! What real systems do besides: keep the bits of a key within one line of the processor's cache, which costs a few more
-//! false positives and saves most of the probes' time; and ribbon filters, which take a third less space.
+//! See Bloom, *Space/Time Trade-offs in Hash Coding with Allowable Errors*, CACM 1970. The k
+//! positions are `h1 + i · h2`, where both values are derived from one hash. This is as good as
+//! using k separate hashes (Kirsch and Mitzenmacher, *Less Hashing, Same Performance*, ESA 2006).
+//!
+//! ```text
+//!   filter   number of probes (u8) · bits, starting with the lowest bit of the first byte
+//! ```
+//!
+//! Real systems also keep all of a key's bits within one CPU cache line, which adds a few false
+//! positives but saves most of the probing time. Some use ribbon filters, which take a third less
+//! space.
 
 use bytes::Bytes;
 
-/// More probes than this gain nothing that could be measured.
+/// The maximum number of probes. More probes give no measurable benefit.
 const PROBES_MAX: u32 = 16;
 
-/// A key's hash, computed once however many filters are asked.
+/// A key's hash, which is computed once and reused for every filter.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct KeyHash(u64);
 
@@ -32,14 +34,15 @@ impl KeyHash {
         Self(xxhash_rust::xxh3::xxh3_64(key))
     }
 
-    /// The place of each probe in a row of `bits`.
+    /// Returns the position of each probe in an array of `bits` bits.
     #[inline]
     fn places(self, probes: u32, bits: u64) -> impl Iterator<Item = u64> {
-        // Both halves of one more round of mixing; an odd step meets every place of a row whose length is a power of two.
+        // One more round of mixing derives the step from both halves of the hash. An odd step
+        // visits every position of an array whose length is a power of two.
         let step = (self.0 ^ self.0 >> 29).wrapping_mul(0xbf58_476d_1ce4_e5b9) | 1;
         (0..probes).map(move |probe| {
             let mixed = self.0.wrapping_add(step.wrapping_mul(u64::from(probe)));
-            // The high half of a product maps a hash to a place without a division.
+            // The high half of the product maps the hash to a position without a division.
             ((u128::from(mixed) * u128::from(bits)) >> 64) as u64
         })
     }
@@ -53,9 +56,9 @@ pub(super) struct Filter {
 }
 
 impl Filter {
-    /// A filter of the keys with these hashes, as it stands in a table.
+    /// Builds a filter for the keys with these hashes, in the encoding used in tables.
     pub(super) fn build(hashes: &[KeyHash], bits_per_key: u32) -> Vec<u8> {
-        // The logarithm of two, in thousandths.
+        // The constant is ln 2, in thousandths.
         let probes = (bits_per_key * 693 / 1000).clamp(1, PROBES_MAX);
         let bits = (hashes.len() as u64 * u64::from(bits_per_key)).max(64);
         let byte_count = bits.div_ceil(8);
@@ -69,7 +72,7 @@ impl Filter {
         out
     }
 
-    /// Takes the bytes of a filter; `None` if they are none.
+    /// Decodes a filter, or returns `None` if the bytes are not a valid filter.
     pub(super) fn new(bytes: &Bytes) -> Option<Self> {
         let probes = u32::from(*bytes.first()?);
         if probes == 0 || probes > PROBES_MAX || bytes.len() < 2 {
@@ -81,7 +84,7 @@ impl Filter {
         })
     }
 
-    /// Whether a key may have been added. "No" is certain.
+    /// Returns whether a key may have been added. There are no false negatives.
     #[inline]
     pub(super) fn may_contain(&self, hash: KeyHash) -> bool {
         let bits = self.bits.len() as u64 * 8;
@@ -89,7 +92,7 @@ impl Filter {
             .all(|place| self.bits[(place / 8) as usize] & 1 << (place % 8) != 0)
     }
 
-    /// Bytes it takes in memory.
+    /// Returns the filter's size in memory, in bytes.
     pub(super) fn memory_bytes(&self) -> usize {
         self.bits.len()
     }
@@ -118,8 +121,8 @@ mod tests {
         }
     }
 
-    /// Bound: ten standard deviations of the count at the rate that theory gives, and a tenth of that rate, since probes of
-    /// one key are not quite independent.
+    /// The tolerance is ten standard deviations of the theoretical number of false positives. A
+    /// further tenth of that number is allowed, because a key's probes are not fully independent.
     #[test]
     fn false_positives_are_as_many_as_theory_says() {
         let asked = 200_000;

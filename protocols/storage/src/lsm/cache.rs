@@ -1,13 +1,15 @@
-//! The block cache: data blocks that were read lately, up to a bound in bytes.
+//! The block cache, which holds recently read data blocks up to a limit in bytes.
 //!
-//! Blocks leave by second chance (the CLOCK policy): a hand goes round; a block that was asked for since the hand last
-//! passed stays once more, another one goes. So a scan over everything, which asks for each block once, can't drive out
-//! what is asked for again and again. (Corbató, *A Paging Experiment with the Multics System*, 1968.)
+//! Blocks are evicted by the second-chance (CLOCK) policy. A hand sweeps over the slots, sparing
+//! each block that has been accessed since its last pass and evicting any other. A full scan
+//! accesses each block only once, so it cannot displace frequently used blocks. See Corbató, *A
+//! Paging Experiment with the Multics System*, 1968.
 //!
-//! What is cached decides how long a read takes in virtual time, so it must be the same in a fork of the world: a clone
-//! has the same content. It shares it until one side changes it.
+//! The contents of the cache determine how long a read takes in virtual time, so they must be the
+//! same in a fork of the simulation. A clone shares the contents until either copy changes them.
 //!
-//! Each table has a row of slots, one for each of its blocks, so that a look costs a search among tables and one step.
+//! Each table has an array with one slot number per block, so a lookup costs a search among the
+//! tables and one array access.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,7 +30,7 @@ pub(super) struct BlockCache {
 struct State {
     slots: Vec<Slot>,
     free: Vec<u32>,
-    /// The slot of each block of each table.
+    /// For each table, the cache slot that holds each of the table's blocks.
     places: BTreeMap<TableId, Vec<u32>>,
     held_bytes: usize,
     hand: usize,
@@ -38,7 +40,7 @@ struct State {
 struct Slot {
     table: TableId,
     index: u32,
-    /// `None`: the slot is free.
+    /// The cached block, or `None` if the slot is free.
     block: Option<Block>,
     was_asked_for: bool,
 }
@@ -51,12 +53,12 @@ impl BlockCache {
         }
     }
 
-    /// Bytes that its blocks take.
+    /// Returns the total size of the cached blocks, in bytes.
     pub(super) fn held_bytes(&self) -> usize {
         self.state.held_bytes
     }
 
-    /// Bytes it takes in memory.
+    /// Returns the cache's total size in memory, in bytes.
     pub(super) fn memory_bytes(&self) -> usize {
         let places: usize = self
             .state
@@ -67,7 +69,7 @@ impl BlockCache {
         self.state.held_bytes + places + self.state.slots.len() * size_of::<Slot>()
     }
 
-    /// A block, if it is there.
+    /// Returns a block if it is cached.
     #[inline]
     pub(super) fn get(&mut self, table: TableId, index: usize) -> Option<Block> {
         let slot = *self.state.places.get(&table)?.get(index)?;
@@ -88,8 +90,8 @@ impl BlockCache {
         state.slots[slot as usize].was_asked_for = true;
     }
 
-    /// Takes a block in that is not there, and lets others go until there is room. A block as large as the cache is not
-    /// taken in.
+    /// Inserts a block that is not yet cached, evicting others to make room. A block that is larger
+    /// than the whole cache is not inserted.
     pub(super) fn insert(
         &mut self,
         table: TableId,
@@ -128,7 +130,7 @@ impl BlockCache {
         state.held_bytes += bytes;
     }
 
-    /// Lets all blocks of a table go: the table is no more.
+    /// Evicts all blocks of a table that has been removed.
     pub(super) fn forget(&mut self, table: TableId) {
         if !self.state.places.contains_key(&table) {
             return;
@@ -143,7 +145,7 @@ impl BlockCache {
 }
 
 impl State {
-    /// Lets one block go. There must be one.
+    /// Evicts one block. The cache must not be empty.
     fn evict(&mut self) {
         loop {
             let number = self.hand;

@@ -1,4 +1,4 @@
-//! What an LSM tree lets people see: its numbers, its shape, and its files as text.
+//! Human-readable descriptions of an LSM tree's statistics, structure and files.
 
 use seedbed_sim::Disk;
 
@@ -10,115 +10,118 @@ use crate::batch::{self, ChangeView};
 use crate::frame::FILE_HEADER_BYTES;
 use crate::{EngineError, EngineStats, Inspection, Milestones, Structure, text};
 
-/// What an LSM tree is made of.
+/// The structure and statistics of an LSM tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LsmShape {
     /// The compaction policy's name.
     pub policy: &'static str,
-    /// The memtables, the newest first: the one that is written to, then the frozen ones.
+    /// The memtables, newest first. The active memtable is followed by the frozen ones.
     pub memtables: Vec<LsmMemtable>,
-    /// The levels, from 0 on.
+    /// The levels, starting with level 0.
     pub levels: Vec<LsmLevel>,
-    /// Snapshots that are held: the number of the last change that each sees.
+    /// The open snapshots, each represented by the sequence number of the last change visible to
+    /// it.
     pub snapshots: Vec<u64>,
-    /// The number of the last change.
+    /// The sequence number of the last change.
     pub sequence: u64,
-    /// Bytes of blocks in the cache, and its bound.
+    /// The total size of the blocks in the cache, in bytes.
     pub cache_held_bytes: u64,
-    /// The cache's bound.
+    /// The capacity of the cache, in bytes.
     pub cache_bytes: u64,
-    /// How often a block was in the cache, and how often it had to be read.
+    /// The number of block accesses that were served from the cache.
     pub cache_hits: u64,
-    /// Blocks that had to be read.
+    /// The number of blocks that had to be read from disk.
     pub block_reads: u64,
-    /// How often a filter was asked.
+    /// The number of Bloom filter checks.
     pub filter_asked: u64,
-    /// How often it said no, and saved a read.
+    /// The number of filter checks that ruled out a key and so saved a read.
     pub filter_denied: u64,
-    /// How often it did not say no, and the key was not there.
+    /// The number of filter checks that were false positives.
     pub filter_misled: u64,
-    /// Tables made of memtables.
+    /// The number of memtables flushed to tables.
     pub flushes: u64,
-    /// Bytes of them.
+    /// The total size of the flushed tables, in bytes.
     pub flushed_bytes: u64,
-    /// Merges of tables.
+    /// The number of table merges.
     pub merges: u64,
-    /// Bytes that merges read.
+    /// The number of bytes read by merges.
     pub merge_read_bytes: u64,
-    /// Bytes that they wrote.
+    /// The number of bytes written by merges.
     pub merged_bytes: u64,
-    /// Tables that changed their level as they were.
+    /// The number of tables that were moved to another level without being rewritten.
     pub moves: u64,
-    /// Writes that had to wait for background work.
+    /// The number of writes that had to wait for background work.
     pub stalls: u64,
-    /// Bytes of background work that they waited for.
+    /// The amount of background work that stalled writes had to wait for, in bytes.
     pub stalled_bytes: u64,
-    /// Bytes at which a memtable is frozen, to become a table.
+    /// The size in bytes at which a memtable is frozen for flushing.
     pub memtable_bytes_max: u64,
-    /// Whether a memtable is on its way to a table.
+    /// Whether a memtable is being flushed to a table.
     pub is_flushing: bool,
-    /// Bytes of that table so far.
+    /// The number of bytes written so far by the flush in progress.
     pub flushing_bytes: u64,
-    /// The tables that are being merged.
+    /// The numbers of the tables that are being merged.
     pub merging: Vec<u64>,
-    /// The level that they are merged into, and the bytes of its new tables so far.
+    /// The target level of the merge in progress, and the number of bytes that it has written so
+    /// far.
     pub merging_into: Option<(u32, u64)>,
 }
 
-/// A memtable.
+/// A description of a memtable.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LsmMemtable {
-    /// Its log.
+    /// The name of the memtable's log file.
     pub log: String,
-    /// Bytes of its log.
+    /// The size of the log, in bytes.
     pub log_bytes: u64,
-    /// Keys in it.
+    /// The number of keys in the memtable.
     pub keys: u64,
-    /// Bytes put into it.
+    /// The number of bytes inserted into the memtable.
     pub bytes: u64,
-    /// Pieces of range deletes.
+    /// The number of range delete fragments.
     pub range_deletes: u64,
 }
 
-/// A level.
+/// A description of a level.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LsmLevel {
-    /// Its number.
+    /// The level number.
     pub level: u32,
-    /// Its runs, the newest first; from level 1 on levelled compaction has one.
+    /// The level's runs, newest first. With levelled compaction, each level from 1 onwards has a
+    /// single run.
     pub runs: Vec<Vec<LsmTable>>,
-    /// What it may have, where the policy has a bound for each level.
+    /// The level's size limit, or `None` if the policy has no per-level limits.
     pub limit: Option<policy::LevelLimit>,
 }
 
-/// A table.
+/// A description of a sorted table.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LsmTable {
-    /// Its number.
+    /// The table's number.
     pub id: u64,
-    /// Its file.
+    /// The name of the table's file.
     pub file: String,
-    /// Bytes of its file.
+    /// The size of the file, in bytes.
     pub bytes: u64,
-    /// Data blocks.
+    /// The number of data blocks.
     pub blocks: u64,
-    /// Versions in it.
+    /// The number of versions in the table.
     pub entries: u64,
-    /// How many of them are tombstones.
+    /// The number of versions that are tombstones.
     pub tombstones: u64,
-    /// Pieces of range deletes.
+    /// The number of range delete fragments.
     pub range_deletes: u64,
-    /// Bytes of its Bloom filter.
+    /// The size of the Bloom filter, in bytes.
     pub filter_bytes: u64,
-    /// The keys it covers.
+    /// The range of keys that the table covers.
     pub range: policy::KeyRange,
-    /// The smallest of them, as text.
+    /// The smallest key, as text.
     pub smallest: String,
-    /// The largest.
+    /// The largest key, as text.
     pub largest: String,
-    /// The numbers of its oldest and its newest change.
+    /// The sequence number of the table's oldest change.
     pub oldest: u64,
-    /// The newest.
+    /// The sequence number of the table's newest change.
     pub newest: u64,
 }
 
@@ -275,7 +278,7 @@ impl LsmEngine {
         (0..=deepest.unwrap_or(0)).map(level).collect()
     }
 
-    /// All files as text: the manifest, the logs, and the tables with every entry.
+    /// Writes all files as text, including the manifest, the logs, and every entry in every table.
     pub(super) fn dump_all(
         &mut self,
         disk: &mut dyn Disk,
@@ -369,7 +372,8 @@ impl LsmEngine {
         Ok(())
     }
 
-    /// Of so many absent keys, how many the filter of each table does not deny: for measuring filters against theory.
+    /// Counts the false positives for the given absent keys across all table filters, for
+    /// comparison with the theoretical rate.
     #[cfg(test)]
     pub(super) fn filters_misled(&self, keys: &[Vec<u8>]) -> u64 {
         let misled = |table: &std::sync::Arc<Table>| {

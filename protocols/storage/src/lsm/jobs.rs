@@ -1,5 +1,6 @@
-//! Background work in slices: making a table of a frozen memtable, and merging tables. A job reads and writes files of its
-//! own; the tree does not know of it until it is finished, and then the manifest changes in one step.
+//! Background jobs, which incrementally flush frozen memtables and merge tables. Each job writes
+//! its own files, which become part of the tree only when the job finishes and the manifest is
+//! atomically updated.
 
 use std::sync::Arc;
 
@@ -16,7 +17,7 @@ use super::version::{Run, Version};
 use super::{Sequence, TableId};
 use crate::{EngineError, Planted};
 
-/// Makes the files of tables.
+/// A factory for table files.
 #[derive(Clone, Debug)]
 pub(super) struct TableMaker {
     pub(super) prefix: String,
@@ -44,13 +45,14 @@ impl TableMaker {
     }
 }
 
-/// Which versions must stay. A live snapshot sees of each key the newest version that is not newer than it; so snapshots
-/// cut the numbers into stripes, and of each key one version in a stripe is enough: the newest.
+/// The rule that determines which versions must be kept. A live snapshot sees the newest version of
+/// each key that is no newer than the snapshot. Snapshots therefore divide the sequence numbers
+/// into stripes, and only a key's newest version in each stripe is needed.
 #[derive(Clone, Debug)]
 pub(super) struct Retention {
-    /// Of the live snapshots, the oldest first.
+    /// The sequence numbers of the live snapshots, oldest first.
     snapshots: Vec<Sequence>,
-    /// The stripe of the version of this key that was looked at last.
+    /// The snapshot stripe that contains the most recently examined version of the current key.
     last_stripe: Option<usize>,
 }
 
@@ -77,14 +79,15 @@ impl Retention {
         }
     }
 
-    /// The versions of another key begin.
+    /// Starts processing the versions of a new key.
     #[inline]
     fn begin_key(&mut self) {
         self.last_stripe = None;
     }
 
-    /// Whether the next older version of the key must stay. A delete may go where `is_bottom`: nothing older is below; and
-    /// no snapshot is older than it, since then nothing older is kept here either.
+    /// Returns whether the next older version of the key must be kept. A tombstone can be dropped
+    /// if no older run holds the key (`is_delete_at_bottom`) and no snapshot predates the
+    /// tombstone. In that case, all older versions in this job's input are dropped too.
     #[inline]
     fn keeps(
         &mut self,
@@ -106,7 +109,8 @@ impl Retention {
         !(is_delete_at_bottom && stripe == 0)
     }
 
-    /// The range deletes that must stay: of each stripe the newest, and none where nothing is left to delete.
+    /// Returns the range deletes that must be kept. The newest one in each snapshot stripe is kept,
+    /// unless there is no older data left for it to delete.
     fn kept_tombstones(
         &self,
         tombstones: &Tombstones,
@@ -125,16 +129,16 @@ impl Retention {
     }
 }
 
-/// How far a step got.
+/// The result of one step of a job.
 #[derive(Debug)]
 pub(super) enum Step<T> {
-    /// There is more to do.
+    /// The job has more work to do.
     More,
-    /// This came of it.
+    /// The job has finished with this result.
     Done(T),
 }
 
-/// A frozen memtable on its way to a table.
+/// A job that flushes a frozen memtable to a table.
 #[derive(Clone, Debug)]
 pub(super) struct FlushJob {
     builder: TableBuilder,
@@ -193,7 +197,7 @@ impl FlushJob {
         Ok(Step::Done(()))
     }
 
-    /// Finishes the table: synced, and its name not yet.
+    /// Finishes the table. Its contents are synced, but its directory entry is not.
     pub(super) fn finish(
         self,
         disk: &mut dyn Disk,
@@ -206,18 +210,19 @@ impl FlushJob {
         Ok(table)
     }
 
-    /// Bytes of the table so far.
+    /// Returns the size of the table so far, in bytes.
     pub(super) fn written_bytes(&self) -> u64 {
         self.builder.file_bytes()
     }
 
-    /// The file it was writing.
+    /// Returns the file that the job is writing.
     pub(super) fn files(&self) -> Vec<(String, FileHandle)> {
         vec![(self.builder.name().to_owned(), self.builder.file())]
     }
 }
 
-/// Brings rows into the processor's caches, all at once: neighbours in key order lie far from each other.
+/// Prefetches a group of rows into the CPU caches. This helps because rows that are adjacent in key
+/// order are far apart in memory.
 fn warm<'a>(rows: impl Iterator<Item = (&'a Bytes, &'a Versions)>) {
     let mut loaded = 0;
     for (key, versions) in rows {
@@ -227,32 +232,33 @@ fn warm<'a>(rows: impl Iterator<Item = (&'a Bytes, &'a Versions)>) {
     std::hint::black_box(loaded);
 }
 
-/// Tables on their way to be merged.
+/// A job that merges tables.
 #[derive(Clone, Debug)]
 pub(super) struct MergeJob {
     pub(super) task: Task,
-    /// The inputs, a run each, the newest first.
+    /// The inputs, one per run, newest first.
     sources: Vec<RunAscent>,
-    /// The range deletes of all inputs, as they were and as far as they stay.
+    /// The range deletes of all inputs. `kept` holds those that must be retained.
     tombstones: Tombstones,
     kept: Tombstones,
-    /// The runs older than all inputs.
+    /// The runs that are older than all the inputs.
     older: Vec<Run>,
     retention: Retention,
     maker: TableMaker,
     builder: Option<TableBuilder>,
-    /// The smallest key that may be in the table that is being written; `None`: the first.
+    /// The lower bound on the keys of the table being written, or `None` if there is no lower
+    /// bound.
     from: Option<Bytes>,
     outputs: Vec<Arc<Table>>,
-    /// The files of all tables it has begun.
+    /// The files of all the tables that the job has started.
     files: Vec<(String, FileHandle)>,
-    /// The key that was looked at last.
+    /// The most recently examined key.
     key: Vec<u8>,
     has_key: bool,
 }
 
 impl MergeJob {
-    /// Opens the inputs.
+    /// Starts a merge by opening its inputs.
     pub(super) fn begin(
         reader: &mut Reader<'_>,
         maker: &TableMaker,
@@ -297,7 +303,7 @@ impl MergeJob {
         })
     }
 
-    /// Reads and writes about `budget` bytes. `next_file` gives numbers for new tables.
+    /// Reads and writes about `budget` bytes. New tables take their numbers from `next_file`.
     pub(super) fn step(
         &mut self,
         reader: &mut Reader<'_>,
@@ -328,7 +334,8 @@ impl MergeJob {
                 .retention
                 .keeps(key, sequence, &self.tombstones, may_drop)
             {
-                // A table ends between keys only: all versions of a key are in one table of a run.
+                // A table can end only between keys, because all versions of a key in a run must be
+                // in one table.
                 if is_new_key && self.is_full() {
                     self.end_table(reader.disk)?;
                 }
@@ -346,7 +353,7 @@ impl MergeJob {
         Ok(Step::Done(()))
     }
 
-    /// The source with the least key; of several the newest.
+    /// Returns the source with the smallest key, preferring the newest source on a tie.
     #[inline]
     fn least(&self) -> Option<usize> {
         let mut least: Option<(usize, &[u8])> = None;
@@ -365,7 +372,7 @@ impl MergeJob {
         self.builder.as_ref().is_some_and(full)
     }
 
-    /// Finishes the table that is being written, before the key that was looked at last.
+    /// Finishes the current table, so that it ends just before the most recently examined key.
     fn end_table(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         if let Some(builder) = self.builder.take() {
             let to = Bytes::copy_from_slice(&self.key);
@@ -377,7 +384,8 @@ impl MergeJob {
         Ok(())
     }
 
-    /// Finishes the last table. All are synced when this returns, and their names are not.
+    /// Finishes the last table. When this returns, the contents of all output tables are synced,
+    /// but their directory entries are not.
     pub(super) fn finish(
         &mut self,
         disk: &mut dyn Disk,
@@ -403,24 +411,24 @@ impl MergeJob {
         Ok(())
     }
 
-    /// Bytes of the new tables so far.
+    /// Returns the size of the new tables so far, in bytes.
     pub(super) fn written_bytes(&self) -> u64 {
         let finished: u64 = self.outputs.iter().map(|table| table.file_bytes).sum();
         finished + self.builder.as_ref().map_or(0, TableBuilder::file_bytes)
     }
 
-    /// The files of the tables it has begun.
+    /// Returns the files of the tables that the job has started.
     pub(super) fn files(&self) -> Vec<(String, FileHandle)> {
         self.files.clone()
     }
 }
 
-/// Whether a table of `runs` may have `key`: what is below it, as far as the ranges of tables and their filters tell.
+/// Returns whether a table in `runs` may contain `key`, based on the tables' key ranges.
 fn has(runs: &[Run], key: &[u8]) -> bool {
     runs.iter().any(|run| run.table_of(key).is_some())
 }
 
-/// Whether a table of `runs` has keys under a range delete.
+/// Returns whether the key range of a table in `runs` overlaps a range delete.
 fn is_over(runs: &[Run], fragment: &Fragment) -> bool {
     let tables = runs.iter().flat_map(|run| run.tables.iter());
     let mut ranges = tables.map(|table| table.range());

@@ -1,17 +1,19 @@
-//! The manifest: which tables make up the tree. One small file, written anew at each change and put in the place of the
-//! old one in one step, so that a crash leaves the tree as it was before the change or as it is after it.
+//! The manifest, which lists the tables that make up the tree. It is a small file that is rewritten
+//! and atomically replaced on each change, so a crash leaves the tree in either its old or its new
+//! state.
 //!
 //! ```text
-//!   header, 16 bytes: magic "seedbmft" · version u32 · CRC of the two
+//!   header, 16 bytes: magic "seedbmft" · version u32 · CRC of magic and version
 //!   length of the body u32 · CRC of the body u32
 //!   body, varints: edition · next file number · oldest log · newest log · sequence flushed · position flushed ·
-//!     number of runs · for each, the newest first: level · number of tables ·
-//!       for each, in key order: number · bytes of its file · CRC of its footer
+//!     number of runs · for each run, newest first: level · number of tables ·
+//!       for each table, in key order: number · file size in bytes · CRC of its footer
 //! ```
 //!
-//! Everything written before *sequence flushed* is in tables; the logs from the oldest on have what came after. Order of
-//! durability: the tables a manifest names are synced, and their directory too, before it is written; it is synced before it
-//! is renamed, and the directory again after that; and only then may what it no longer names be removed.
+//! Everything written before *sequence flushed* is in tables, and later writes are in the logs from
+//! the oldest log onwards. The tables that a manifest lists, and their directory, are synced before
+//! the manifest is written. The manifest is synced before it is renamed, and the directory is
+//! synced again afterwards. Only then may files that it no longer lists be removed.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, DiskError, OpenMode};
@@ -20,7 +22,7 @@ use super::{FileNumber, Sequence, TableId, varint};
 use crate::frame::{FILE_HEADER_BYTES, FileKind, check_file_header, file_header, remove_if_there};
 use crate::{EngineError, Lsn, Planted};
 
-/// What the header of a manifest says.
+/// The file kind recorded in a manifest's header.
 pub const MANIFEST_KIND: FileKind = FileKind {
     magic: *b"seedbmft",
     version: 1,
@@ -28,23 +30,24 @@ pub const MANIFEST_KIND: FileKind = FileKind {
 };
 
 const BODY_AT: usize = FILE_HEADER_BYTES as usize + 8;
-/// A longer manifest is none: a million tables take less.
+/// The maximum size of a valid manifest. Even a manifest that lists a million tables is smaller
+/// than this.
 const MANIFEST_BYTES_MAX: u64 = 64 << 20;
 
-/// See the [module](self).
+/// The list of tables that make up the tree. See the [module](self) documentation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Manifest {
-    /// How often it was written.
+    /// The number of times that the manifest has been written.
     pub(super) edition: u64,
-    /// No file with this number or a greater one was there.
+    /// A file number higher than that of any file that existed when the manifest was written.
     pub(super) next_file: u64,
-    /// The oldest log that has something which is not in a table.
+    /// The oldest log that contains changes not yet flushed to a table.
     pub(super) oldest_log: FileNumber,
-    /// The newest log there was.
+    /// The newest log that existed when the manifest was written.
     pub(super) newest_log: FileNumber,
     pub(super) flushed: Sequence,
     pub(super) flushed_lsn: Lsn,
-    /// The newest first.
+    /// The runs, newest first.
     pub(super) runs: Vec<RunRecord>,
 }
 
@@ -64,7 +67,7 @@ pub(super) struct TableRecord {
 }
 
 impl Manifest {
-    /// Reads it; `None` if there is none.
+    /// Reads the manifest, or returns `None` if it does not exist.
     pub(super) fn read(
         disk: &mut dyn Disk,
         name: &str,
@@ -87,14 +90,15 @@ impl Manifest {
         let bytes = Bytes::from(bytes);
         let manifest = Self::decode(&bytes, planted)
             .ok_or_else(|| corrupt(name, FILE_HEADER_BYTES, "the body is damaged"))?;
-        // A process may have died and left it in the memory of the operating system only.
+        // Sync the manifest, because a process may have crashed while it was still only in the
+        // operating system's cache.
         disk.sync(file)?;
         disk.close(file)?;
         disk.sync_dir()?;
         Ok(Some((manifest, len)))
     }
 
-    /// Puts this one in the place of the one before. Returns how many bytes it has.
+    /// Replaces the previous manifest with this one, and returns its size in bytes.
     pub(super) fn write(
         &self,
         disk: &mut dyn Disk,
@@ -110,7 +114,8 @@ impl Manifest {
             return Err(match error {
                 DiskError::Sync { .. } => ManifestError::Unknown(error),
                 DiskError::Killed => ManifestError::Unchanged(error),
-                // It takes space until it is gone. If it can't be removed, the next one replaces it.
+                // Remove the temporary file to free its space. If that fails, the next manifest
+                // will replace it.
                 other => match remove_if_there(disk, &new_name) {
                     Err(DiskError::Killed) => ManifestError::Unchanged(DiskError::Killed),
                     _ => ManifestError::Unchanged(other),
@@ -123,7 +128,7 @@ impl Manifest {
         Ok(bytes.len() as u64)
     }
 
-    /// The bug: not in one step.
+    /// Overwrites the manifest non-atomically. This is a planted bug.
     fn write_in_place(
         &self,
         disk: &mut dyn Disk,
@@ -212,22 +217,22 @@ impl Manifest {
     }
 }
 
-/// Why a manifest could not be written.
+/// An error from writing a manifest.
 #[derive(Debug)]
 pub(super) enum ManifestError {
-    /// The old one is in its place.
+    /// The old manifest is still in place.
     Unchanged(DiskError),
-    /// Nobody knows which of the two would be found after a crash.
+    /// Either the old or the new manifest may be found after a crash.
     Unknown(DiskError),
 }
 
-/// Makes a synced file of these bytes.
+/// Creates a file with the given contents and syncs it.
 fn make(disk: &mut dyn Disk, name: &str, bytes: &[u8]) -> Result<(), DiskError> {
     remove_if_there(disk, name)?;
     let file = disk.open(name, OpenMode::CreateNew)?;
     let written = disk.append(file, bytes).and_then(|_| disk.sync(file));
     let closed = disk.close(file);
-    // A failed sync must be told from everything else.
+    // A failed sync must remain distinguishable from other errors.
     written.and(closed)
 }
 

@@ -1,12 +1,15 @@
-//! The memtable: what was written lately, in key order, in memory; the log makes it durable.
+//! The memtable, which holds recent writes in memory in key order. The log makes them durable.
 //!
-//! Sorted chunks that copies share ([`rows`](super::rows)), so that a fork or a snapshot of the world copies pointers. Each
-//! key has its newest version in place, and older ones behind it only while a snapshot may see them.
+//! Rows are stored in sorted chunks that are shared between copies ([`rows`](super::rows)), so a
+//! fork or a snapshot of the world copies only pointers. Each key's newest version is stored
+//! inline, and older versions are kept only while a snapshot may see them.
 //!
-//! Comparing keys is most of the work of a write, and a look at a key is a look at memory far away. Each key stands
-//! there with eight of its bytes as a number ([`keyed`](crate::keyed)), and since keys of a store often begin alike,
-//! these are the eight behind what all keys of the memtable have in common. A key that begins in another way makes that
-//! shorter, and the rows are put in anew: seldom, since it is only ever shortened, and after a few times given up.
+//! Key comparisons account for most of the cost of a write, because reading a key requires a
+//! distant memory access. Each key therefore caches eight of its bytes as an integer
+//! ([`keyed`](crate::keyed)). Keys in a store often share a prefix, so the cached bytes are the
+//! eight that follow the prefix common to all keys in the memtable. If a new key does not match the
+//! prefix, the prefix is shortened and all rows are reinserted. This is rare, because the prefix
+//! only ever shrinks and is abandoned after being shortened a few times.
 
 use std::sync::Arc;
 
@@ -19,23 +22,27 @@ use super::tombstones::Tombstones;
 use crate::keyed::{Key, Probe, head_of};
 use crate::{Bounds, Change};
 
-/// What an entry takes besides its key and value, about: for the bound.
+/// The approximate overhead of an entry beyond its key and value, which counts towards the
+/// memtable's size limit.
 const ENTRY_OVERHEAD_BYTES: u64 = 32;
 
-/// So often the prefix is shortened; then it is given up.
+/// The number of times that the common key prefix may be shortened before the memtable stops using
+/// one.
 const SHORTENED_MAX: u32 = 16;
 
-/// See the [module](self).
+/// An in-memory table of recent writes. See the [module](self) documentation.
 #[derive(Clone, Default)]
 pub(super) struct Memtable {
     rows: Rows,
-    /// What all keys begin with. The numbers of all keys are taken behind it.
+    /// The prefix common to all keys. The eight bytes cached in each key are those that follow this
+    /// prefix.
     prefix: Bytes,
-    /// How often that has become shorter.
+    /// The number of times that the prefix has been shortened.
     shortened: u32,
     pub(super) tombstones: Tombstones,
-    /// Bytes of what was ever put in, replaced versions too: so that a memtable whose keys are written over and over fills
-    /// up, and its log does not grow without end.
+    /// The total number of bytes ever inserted, including replaced versions. Counting replaced
+    /// versions ensures that the memtable fills up even if the same keys are repeatedly
+    /// overwritten, which bounds the size of its log.
     pub(super) bytes: u64,
 }
 
@@ -43,26 +50,26 @@ pub(super) struct Memtable {
 #[derive(Clone, Debug)]
 pub(super) struct Versions {
     newest: Version,
-    /// The others, the oldest first.
+    /// The older versions, oldest first.
     older: Option<Arc<Vec<Version>>>,
 }
 
-/// A sequence number, and the value it wrote; `None` for a delete.
+/// A sequence number and the value written, which is `None` for a delete.
 pub(super) type Version = (Sequence, Option<Bytes>);
 
 impl Versions {
-    /// All of them, the newest first.
+    /// Iterates over all versions, newest first.
     pub(super) fn iter(&self) -> impl Iterator<Item = &Version> {
         let older = self.older.iter().flat_map(|older| older.iter().rev());
         std::iter::once(&self.newest).chain(older)
     }
 
-    /// What the newest wrote.
+    /// Returns the value of the newest version, or `None` if it is a delete.
     pub(super) fn newest_value(&self) -> Option<&Bytes> {
         self.newest.1.as_ref()
     }
 
-    /// The newest that is no newer than `most`.
+    /// Returns the newest version that is no newer than `most`.
     #[inline]
     pub(super) fn visible(&self, most: Sequence) -> Option<&Version> {
         if self.newest.0 <= most {
@@ -73,13 +80,13 @@ impl Versions {
 }
 
 impl Memtable {
-    /// Whether nothing was ever put in.
+    /// Returns whether nothing has been inserted.
     pub(super) fn is_empty(&self) -> bool {
         self.rows.is_empty() && self.tombstones.is_empty()
     }
 
-    /// Adds a version. What it replaces is kept only if it may be seen by a snapshot, the newest of which is
-    /// `newest_snapshot`.
+    /// Adds a version. The version that it replaces is kept only if a snapshot may see it.
+    /// `newest_snapshot` is the sequence number of the newest snapshot.
     #[inline]
     pub(super) fn add(
         &mut self,
@@ -102,7 +109,7 @@ impl Memtable {
             older: None,
         };
         self.rows.put(key, versions, |held, new| {
-            // Without a snapshot nothing older can be seen.
+            // If there are no snapshots, no reader can see an older version.
             if newest_snapshot == Sequence(0) {
                 *held = new;
                 return;
@@ -114,7 +121,7 @@ impl Memtable {
         });
     }
 
-    /// Brings what these changes will look at into the processor's caches.
+    /// Prefetches into the CPU caches the rows that these changes will access.
     pub(super) fn warm(&self, batch: &[Change]) {
         let heads = batch.iter().map(|change| match change {
             Change::Put(key, _) | Change::Delete(key) => {
@@ -125,7 +132,7 @@ impl Memtable {
         self.rows.warm(heads);
     }
 
-    /// Puts the rows in anew for a key that begins in another way.
+    /// Shortens the common prefix to accommodate `key`, and reinserts all rows.
     #[cold]
     fn shorten_prefix(&mut self, key: &[u8]) {
         self.shortened += 1;
@@ -141,7 +148,7 @@ impl Memtable {
         }
     }
 
-    /// Where `key` stands to the keys of the tree.
+    /// Locates `key` relative to the common prefix of the memtable's keys.
     #[inline]
     fn seat<'a>(&self, key: &'a [u8]) -> Seat<'a> {
         if key.starts_with(&self.prefix) {
@@ -160,7 +167,7 @@ impl Memtable {
         self.tombstones.insert(from, to, sequence);
     }
 
-    /// The newest version of `key` that is no newer than `most`.
+    /// Returns the newest version of `key` that is no newer than `most`.
     #[inline]
     pub(super) fn get(&self, key: &[u8], most: Sequence) -> Option<&Version> {
         match self.seat(key) {
@@ -169,12 +176,12 @@ impl Memtable {
         }
     }
 
-    /// Its keys within bounds, with their versions; from either end.
+    /// Returns a double-ended iterator over the keys within `bounds` and their versions.
     pub(super) fn range(&self, bounds: Bounds<'_>) -> MemtableRange<'_> {
         self.range_from(bounds.from.map(|key| (key, After::No)), bounds.to)
     }
 
-    /// Its keys after `key`.
+    /// Returns an iterator over the keys after `key`.
     pub(super) fn range_after(&self, key: &[u8]) -> MemtableRange<'_> {
         self.range_from(Some((key, After::Yes)), None)
     }
@@ -194,26 +201,26 @@ impl Memtable {
         MemtableRange(Some(self.rows.range(from, to.as_ref())))
     }
 
-    /// Keys in it.
+    /// Returns the number of keys.
     pub(super) fn key_count(&self) -> usize {
         self.rows.len()
     }
 
-    /// Bytes it takes in memory, about.
+    /// Returns the approximate size in memory, in bytes.
     pub(super) fn memory_bytes(&self) -> u64 {
         self.bytes + (self.rows.len() * size_of::<(Key, Versions)>()) as u64
     }
 }
 
-/// Where a key stands to the keys of a memtable.
+/// The position of a key relative to the common prefix of a memtable's keys.
 enum Seat<'a> {
     Before,
-    /// It begins as they do.
+    /// The key starts with the common prefix.
     Among(Probe<'a>),
     After,
 }
 
-/// See [`Memtable::range`]; `None`: nothing is within.
+/// The iterator returned by [`Memtable::range`]. It holds `None` if no key is within the bounds.
 #[derive(Clone)]
 pub(super) struct MemtableRange<'a>(Option<RowsRange<'a>>);
 
@@ -240,7 +247,8 @@ mod tests {
 
     use super::*;
 
-    /// Keys that begin alike for longer or shorter, and now and then in another way.
+    /// Generates keys that match a common prefix to varying lengths and occasionally diverge from
+    /// it.
     fn key() -> impl Strategy<Value = Vec<u8>> {
         let tail = prop::collection::vec(0..3_u8, 0..4);
         (prop_oneof![3 => Just(20), 1 => 0..20_usize], tail).prop_map(|(alike, tail)| {
@@ -250,7 +258,8 @@ mod tests {
         })
     }
 
-    /// Keys in order, backwards and in no order, of which some begin alike for more than eight bytes.
+    /// Returns keys in ascending, descending and scrambled order. Some share a prefix longer than
+    /// eight bytes.
     fn many() -> Vec<Vec<u8>> {
         let in_order = (0..2_000).map(|i| format!("user:{i:08}"));
         let backwards = (0..2_000).map(|i| format!("a long beginning of {:05}", 2_000 - i));

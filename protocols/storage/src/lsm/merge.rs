@@ -1,12 +1,14 @@
-//! Reading many sources as one: memtables and runs, both ways.
+//! Merges memtables and runs into a single ordered stream of rows, in either direction.
 //!
-//! Each source has its keys in order. The least key of all (or the greatest, going down) is the next; all sources that have
-//! it are asked for the newest version that may be seen, and the newest of those is the answer, unless it deletes or a
-//! range delete that may be seen is newer.
+//! Each source yields its keys in order. The next key is the smallest across all sources, or the
+//! largest in a backward scan. Each source that has this key supplies its newest visible version.
+//! The newest of these is the result, unless it is a delete or is covered by a newer visible range
+//! delete.
 //!
-//! Mostly one source has many keys before any other has its next: neighbours in order were merged long ago, and what is
-//! above them is small. So the source that is first goes on by itself as long as it stands before the *fence*, where the
-//! next one waits, and keys are compared once a row and not once a source.
+//! Usually, one source supplies many consecutive keys, because most neighbouring keys were merged
+//! long ago and the newer sources are small. The leading source therefore advances alone until it
+//! reaches the *fence*, which is the next key of any other source. This takes one key comparison
+//! per row instead of one per source.
 
 use bytes::Bytes;
 
@@ -17,10 +19,10 @@ use super::tombstones::Tombstones;
 use super::version::Version;
 use crate::{Bounds, EngineError, Row, ScanDirection};
 
-/// The keys of so many rows share one allocation.
+/// The number of row keys that share one allocation.
 const KEYS_TOGETHER: usize = 256;
 
-/// One of the things that are read.
+/// A memtable or run that is being read.
 enum Source<'a> {
     Memtable {
         range: MemtableRange<'a>,
@@ -42,7 +44,7 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// The key it stands at.
+    /// Returns the source's current key.
     #[inline]
     fn key(&self) -> Option<&[u8]> {
         match self {
@@ -52,8 +54,8 @@ impl<'a> Source<'a> {
         }
     }
 
-    /// Goes past `key`, at which it stands. Its newest version that is no newer than `most` goes to `best`, unless what is
-    /// there is newer.
+    /// Advances past `key`, which must be the current key. Finds the key's newest version up to
+    /// sequence number `most`, and stores it in `best` unless `best` already holds a newer one.
     fn take(
         &mut self,
         key: &[u8],
@@ -112,7 +114,7 @@ fn step<'a>(
     }
 }
 
-/// What is read, how far, and as of when.
+/// The parameters of a scan: its range, direction, snapshot and limit.
 #[derive(Clone, Copy)]
 pub(super) struct Plan<'a> {
     pub(super) bounds: Bounds<'a>,
@@ -126,16 +128,17 @@ pub(super) struct Merge<'a> {
     plan: Plan<'a>,
     sources: Vec<Source<'a>>,
     tombstones: Vec<&'a Tombstones>,
-    /// The key of the row that is looked at.
+    /// The key of the current row.
     key: Vec<u8>,
-    /// The source that goes on by itself until it comes to `fence`, or to its end where no other has anything left.
+    /// The only source that needs to advance until it reaches `fence`. If the other sources are
+    /// exhausted, it continues to its end.
     alone: Option<usize>,
     fence: Vec<u8>,
     is_fenced: bool,
 }
 
 impl<'a> Merge<'a> {
-    /// Opens every source that has anything within bounds.
+    /// Opens every source that has data within the bounds.
     pub(super) fn new<'m: 'a>(
         memtables: impl Iterator<Item = &'m Memtable>,
         version: &'a Version,
@@ -187,7 +190,8 @@ impl<'a> Merge<'a> {
         }
     }
 
-    /// Pushes the rows to `out`, up to the limit; the key of the first that is left out because of it.
+    /// Appends rows to `out` up to the limit, and returns the key of the first row omitted because
+    /// of the limit.
     pub(super) fn read(
         mut self,
         reader: &mut Reader<'_>,
@@ -230,7 +234,8 @@ impl<'a> Merge<'a> {
         Ok(resume)
     }
 
-    /// Finds the next key within bounds, and whether one source alone has it; false at the end.
+    /// Finds the next key within the bounds, and determines whether only one source has it. Returns
+    /// `false` at the end of the scan.
     #[inline]
     fn next_key(&mut self) -> bool {
         if self.alone.is_some_and(|alone| !self.is_before_fence(alone)) {
@@ -254,7 +259,8 @@ impl<'a> Merge<'a> {
         is_within
     }
 
-    /// Whether a source that goes on by itself still has anything, and that before all others.
+    /// Returns whether `source` has another key that comes before the current keys of all other
+    /// sources.
     #[inline]
     fn is_before_fence(&self, source: usize) -> bool {
         match self.sources[source].key() {
@@ -271,7 +277,8 @@ impl<'a> Merge<'a> {
         }
     }
 
-    /// Looks at all sources: which one is first, whether it is so alone, and where the next one waits.
+    /// Compares all sources and returns the one whose key comes first. Also records whether it is
+    /// the only source with that key, and updates `fence`.
     fn first(&mut self) -> Option<usize> {
         let mut first: Option<(usize, &[u8])> = None;
         let mut fence: Option<&[u8]> = None;
@@ -311,11 +318,12 @@ impl<'a> Merge<'a> {
     }
 }
 
-/// Keys of rows on their way: many share one allocation, which costs less than one each.
+/// A buffer in which many row keys share one allocation, which is cheaper than allocating each
+/// separately.
 struct Keys {
     bytes: Vec<u8>,
     ends: Vec<usize>,
-    /// The first row whose key is not handed out.
+    /// The index of the first row that has not been assigned its key yet.
     first: usize,
 }
 
@@ -328,7 +336,7 @@ impl Keys {
         }
     }
 
-    /// The key of the row that was pushed last.
+    /// Adds the key of the most recently pushed row.
     #[inline]
     fn add(&mut self, key: &[u8], out: &mut [Row]) {
         self.bytes.extend_from_slice(key);

@@ -1,79 +1,90 @@
-//! The LSM tree: writes go to a log and to memory, and reach the disk as sorted files that are merged behind the scenes.
+//! The LSM tree engine. Writes go to a log and to memory, and later reach the disk as sorted files
+//! that are merged in the background.
 //!
-//! A hash-indexed log must hold every key in memory and can't scan a range. The log-structured merge-tree (O'Neil and
-//! others, *The Log-Structured Merge-Tree*, 1996; in the form of Bigtable, LevelDB and RocksDB) keeps the writes as
-//! sequential as a log's and gives up neither. A write is appended to a log, for safety, and put into a sorted tree in
-//! memory, the *memtable*. A full memtable is frozen and becomes a *sorted table*, a file that is never changed again.
-//! Reads look into the memtables and then into the tables, newest first, until they meet the key. *Compaction* merges
-//! tables, so that there are few to look into, and drops what was overwritten or deleted.
+//! A hash-indexed log must keep every key in memory and cannot scan a range. The log-structured
+//! merge-tree has neither limitation, and its writes are as sequential as a log's (O'Neil and
+//! others, *The Log-Structured Merge-Tree*, 1996). This engine follows the design of Bigtable,
+//! LevelDB and RocksDB. A write is appended to a log for durability, and inserted into a sorted
+//! in-memory tree, the *memtable*. A full memtable is frozen and written out as a *sorted table*,
+//! which is an immutable file. A read searches the memtables and then the tables, newest first,
+//! until it finds the key. *Compaction* merges tables so that there are few to search, and drops
+//! overwritten and deleted data.
 //!
 //! ```text
 //!   write ──► log (frames)                      get ──► memtable ──► frozen ──► level 0, newest first ──► 1 ──► 2 …
 //!     └─────► memtable ──full──► frozen memtables            each table:  range? ─► Bloom filter ─► index ─► one block
 //!                                   │ flush
 //!                                   ▼
-//!                level 0   [table] [table] [table]     each flush a run of its own
-//!                                   │ compaction: a policy picks, a job merges
+//!                level 0   [table] [table] [table]     each flush is a separate run
+//!                                   │ compaction: a policy picks tables, a job merges them
 //!                level 1   [table|table|table]         one run: no two tables overlap
 //!                level 2   [table|table|table|table|table|table|…]
 //! ```
 //!
-//! # The files
+//! # Files
 //!
-//! | file | what | bytes |
+//! | file | contents | format |
 //! |---|---|---|
-//! | `PREFIXlsm.manifest` | which tables there are, and which logs are still needed | `manifest.rs` |
+//! | `PREFIXlsm.manifest` | the list of tables, and of the logs that are still needed | `manifest.rs` |
 //! | `PREFIXlsm-NNNNNNNN.log` | the log of one memtable | `wal.rs` |
-//! | `PREFIXlsm-NNNNNNNN.table` | a sorted table | `table/mod.rs`, its blocks `block.rs`, its filter `bloom.rs` |
-//! | `….new` | the next manifest or log on its way to its name | |
+//! | `PREFIXlsm-NNNNNNNN.table` | a sorted table | `table/mod.rs`, with blocks in `block.rs` and the filter in `bloom.rs` |
+//! | `….new` | a new manifest or log that has not been renamed into place yet | |
 //!
-//! Numbers are given out once, whatever the kind of file.
+//! File numbers are never reused, even across different kinds of file.
 //!
 //! # Sequence numbers
 //!
-//! Each change has a number, one greater than the change before it. A table keeps of a key every version that somebody may
-//! see, with its number; a delete is a version without a value, a *tombstone*, and a range delete is one record over many
-//! keys (`tombstones.rs`). A snapshot is a number: it sees of each key the newest version that is not greater. So snapshots
-//! cost nothing when they are taken, and hold back only what compaction would have dropped.
+//! Changes are numbered consecutively. For each key, a table keeps every version that a reader may
+//! still see, with its sequence number. A delete is a version without a value, called a
+//! *tombstone*, and a range delete is a single record that covers many keys (`tombstones.rs`). A
+//! snapshot is a sequence number, and sees the newest version of each key that is no newer than
+//! that number. Taking a snapshot therefore costs nothing, and holding one only retains data that
+//! compaction would otherwise drop.
 //!
 //! # Invariants
 //!
-//! - Runs are ordered by age: of one key, all versions in a newer run are newer than all versions in an older one, range
-//!   deletes too; and memtables are newer than runs.
-//! - Tables of one run do not overlap, and all versions of one key in a run are in one table.
-//! - A tombstone is dropped only where nothing older of its key is below, and no snapshot is older than it.
-//! - The files that are there are those that the manifest names, the logs from its oldest on, and those of jobs under way.
-//! - Order of durability: the table's data, the directory, the manifest beside the old one, its name, the directory again;
-//!   and only then are logs and tables removed that are needed no more. After a failed sync everything is refused until
-//!   the engine is opened again.
+//! - Runs are ordered by age. For any key, every version in a newer run is newer than every version
+//!   in an older run, including range deletes. Memtables are newer than all runs.
+//! - The tables in a run do not overlap, and all versions of a key within a run are in the same
+//!   table.
+//! - A tombstone is dropped only if no older version of its key exists below it, and no snapshot is
+//!   older than it.
+//! - The only files present are the tables that the manifest lists, the logs from its oldest log
+//!   onwards, and the files of jobs in progress.
+//! - Data becomes durable in this order: the table's contents, the directory, the new manifest
+//!   under a temporary name, its rename, and the directory again. Only then are obsolete logs and
+//!   tables removed. After a failed sync, every operation fails until the engine is reopened.
 //!
 //! # Recovery
 //!
-//! The manifest says which tables there are; each must be there and be the one it says. Files that it does not name are left
-//! over from a job that was cut short, and are removed. The logs from the oldest that is needed on are read back into
-//! memtables; `wal.rs` says how a torn end is told from damage across logs. What is lost with a salvage is only what is
-//! damaged itself: frames of logs, and tables that can't be opened.
+//! The manifest lists the tables, each of which must exist and match its entry. Files that the
+//! manifest does not list are left over from an interrupted job, and are removed. The logs are
+//! replayed into memtables, starting with the oldest that is still needed. `wal.rs` explains how a
+//! torn tail is distinguished from corruption across logs. A salvage loses only the corrupt data
+//! itself, namely log frames and tables that cannot be opened.
 //!
-//! # Who does the work
+//! # Background work
 //!
-//! Nothing happens behind the caller's back: background work is done in [`Engine::maintain`], in slices. If nobody calls
-//! it, or not often enough, writers do the work themselves as soon as too many memtables wait or too many runs have
-//! gathered: they *stall*, instead of letting memory or reads grow without bound.
+//! The engine does no work on its own. Background work runs in slices when the caller invokes
+//! [`Engine::maintain`]. If that method is not called often enough, writers do the work themselves
+//! once too many memtables or runs have accumulated. This is called a write *stall*, and it
+//! prevents memory use and read costs from growing without bound.
 //!
-//! # What it costs
+//! # Costs
 //!
-//! | operation | disk |
+//! | operation | disk cost |
 //! |---|---|
-//! | write | one append; later about once for a flush and T/2 times for each level (T: growth) |
-//! | get | a block for each run whose filter does not say no: about one, or 0.01 for an absent key |
-//! | scan | a block for each run, then blocks in order |
-//! | open | the logs; of each table the filter and the index |
-//! | space | 1 + 1/T of the live data with levelled compaction, up to twice with size-tiered |
+//! | write | one append, then about one rewrite for the flush and T/2 for each level, where T is the growth factor |
+//! | get | one block for each run that its filter does not rule out: about one in total, or 0.01 for an absent key |
+//! | scan | one block for each run, then sequential blocks |
+//! | open | the logs, and each table's filter and index |
+//! | space | 1 + 1/T times the live data with levelled compaction, and up to twice with size-tiered |
 //!
-//! A value that was read keeps its block in memory as long as somebody holds it.
+//! A value returned by a read keeps its block in memory for as long as the caller holds the value.
 //!
-//! What real systems do and this does not: compaction in several threads at once, merge operators, separation of large
-//! values (WiscKey), prefix filters, partitioned indexes and filters that can leave memory, rate limits, column families.
+//! Real systems have several features that this engine lacks: multi-threaded compaction, merge
+//! operators, separate storage of large values (WiscKey), prefix filters, partitioned indexes and
+//! filters that can be evicted from memory, rate limits, and column families.
 
 mod block;
 mod bloom;
@@ -130,11 +141,12 @@ use version::{Run, Version};
 use wal::Wal;
 use work::Work;
 
-/// The number of a table, which is part of its file's name.
+/// The number of a table, which is part of its file name.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct TableId(pub u64);
 
-/// The number of a change: one greater than that of the change before it. Zero is before the first.
+/// The sequence number of a change. Changes are numbered consecutively, and zero precedes the first
+/// change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Sequence(pub u64);
 
@@ -142,19 +154,19 @@ impl Sequence {
     const MAX: Self = Self(u64::MAX);
 }
 
-/// The number of a log's file.
+/// The number of a log file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct FileNumber(u64);
 
-/// A log of so many bytes is read back quickly.
+/// The maximum size in bytes of a log that is considered quick to replay.
 const SHORT_LOG_BYTES: u64 = 256 * 1024;
 
-/// What reads have cost.
+/// Counters for the cost of reads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct ReadCounts {
-    /// Tables that a read of one key looked at.
+    /// The number of tables that point reads have examined.
     tables_asked: u64,
-    /// Filters that were asked, that said no, and that did not say no though the key was not there.
+    /// The number of filter checks. The next two fields count negative results and false positives.
     filter_asked: u64,
     filter_denied: u64,
     filter_misled: u64,
@@ -162,7 +174,7 @@ pub(crate) struct ReadCounts {
     block_reads: u64,
     read_bytes: u64,
     answered_bytes: u64,
-    /// Bytes that compaction read.
+    /// The number of bytes read by compaction.
     background_read_bytes: u64,
 }
 
@@ -171,7 +183,7 @@ pub(crate) struct ReadCounts {
 struct Frozen {
     memtable: Arc<Memtable>,
     wal: Wal,
-    /// The number of its last change.
+    /// The sequence number of the memtable's last change.
     sequence: Sequence,
 }
 
@@ -183,27 +195,28 @@ pub struct LsmEngine {
     durability: Durability,
     frame_options: FrameOptions,
     maker: TableMaker,
-    /// The newest log, and the memtable that it makes durable.
+    /// The newest log, which makes the active memtable durable.
     wal: Wal,
     active: Memtable,
-    /// The oldest first.
+    /// The frozen memtables, oldest first.
     frozen: Vec<Frozen>,
-    /// Logs whose memtables are tables, kept for log shipping. The oldest first.
+    /// The logs of flushed memtables that are kept for log shipping, oldest first.
     kept: Vec<Wal>,
     version: Version,
     manifest: Manifest,
-    /// The number of the last change.
+    /// The sequence number of the last change.
     sequence: Sequence,
-    /// In batches.
+    /// The end position and the durable position of the log, counted in batches.
     positions: Positions,
-    /// Each snapshot is the number of the last change it sees.
+    /// The open snapshots, each represented by the sequence number of the last change that it sees.
     snapshots: Snapshots<Sequence>,
     next_file: u64,
     cache: BlockCache,
     work: Work,
     counts: ReadCounts,
     user_bytes: u64,
-    /// Bytes written to files that are gone, to tables and to manifests.
+    /// The number of bytes written to tables, to manifests, and to files that have since been
+    /// removed.
     written_bytes: u64,
     poisoned: bool,
 }
@@ -229,7 +242,8 @@ impl LsmEngine {
         }
     }
 
-    /// The number of the last change that is seen.
+    /// Returns the sequence number of the last change that is visible in snapshot `at`, or in the
+    /// current state if `at` is `None`.
     fn most_at(&self, at: Option<SnapshotId>) -> Result<Sequence, EngineError> {
         match at {
             None => Ok(self.sequence),
@@ -241,7 +255,7 @@ impl LsmEngine {
         self.snapshots.contents().copied().max().unwrap_or_default()
     }
 
-    /// The log took a batch: it goes to the memtable.
+    /// Inserts a batch into the memtable, once it has been appended to the log.
     fn insert(&mut self, batch: &[Change]) {
         let newest_snapshot = self.newest_snapshot();
         for some in batch.chunks(rows::WARM_KEYS) {
@@ -260,7 +274,7 @@ impl LsmEngine {
         }
     }
 
-    /// Appends a batch to the log and puts it into the memtable.
+    /// Appends a batch to the log and inserts it into the memtable.
     fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -281,7 +295,7 @@ impl LsmEngine {
         Ok(self.positions.end())
     }
 
-    /// Makes all logs durable, the oldest first.
+    /// Syncs all logs, oldest first.
     fn sync_logs(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.sync_older_logs(disk)?;
         let synced = self.wal.frames.sync(disk);
@@ -305,7 +319,7 @@ impl LsmEngine {
         Ok(())
     }
 
-    /// The log that has the batch after `from`.
+    /// Returns the log that contains the batch after position `from`.
     fn log_with(&mut self, from: Lsn) -> Option<&mut Wal> {
         let frozen = self.frozen.iter_mut().map(|frozen| &mut frozen.wal);
         let logs = self.kept.iter_mut().chain(frozen).chain([&mut self.wal]);
@@ -313,7 +327,7 @@ impl LsmEngine {
         logs.next()
     }
 
-    /// Where the logs that are still there begin.
+    /// Returns the position at which the oldest remaining log starts.
     fn oldest_lsn(&self) -> Lsn {
         let kept = self.kept.first();
         let frozen = self.frozen.first().map(|frozen| &frozen.wal);
@@ -321,7 +335,7 @@ impl LsmEngine {
     }
 }
 
-/// Puts a change into a memtable.
+/// Applies a change to a memtable.
 fn apply(memtable: &mut Memtable, change: Change, sequence: Sequence, newest_snapshot: Sequence) {
     match change {
         Change::Put(key, value) => memtable.add(key, sequence, Some(value), newest_snapshot),
@@ -350,7 +364,7 @@ impl Engine for LsmEngine {
                     value.as_ref().map_or(0, |value| key.len() + value.len()) as u64;
                 return Ok(value.clone());
             }
-            // What is older than this memtable is older than the delete.
+            // Any version in an older memtable or table is superseded by the delete.
             if version.is_some() || covered > Sequence(0) {
                 return Ok(None);
             }
@@ -466,8 +480,9 @@ impl Engine for LsmEngine {
         self.work_for(disk, budget_bytes)
     }
 
-    /// Makes tables of memtables whose logs have more than a few rows, and merges all runs once they take twice what the largest of them
-    /// does: small stores that are written again and again would have several times their rows otherwise.
+    /// Flushes the memtables unless the log is short enough to replay quickly. Also merges all runs
+    /// once their total size is more than twice that of the largest run. Without this merge, a
+    /// small store that is rewritten repeatedly would grow to several times the size of its data.
     fn checkpoint(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.check_poison()?;
         if self.wal.frames.end() > SHORT_LOG_BYTES {

@@ -1,46 +1,51 @@
-//! How an LSM tree is tuned.
+//! Tuning options for the LSM tree.
 
 use super::policy::Policy;
 
-/// How an LSM tree is tuned. The defaults suit stores of some hundred megabytes on a real machine; a simulated world of
-/// many replicas wants [`LsmOptions::tiny`]. Any directory can be opened with any options.
+/// Tuning options for an LSM tree. The defaults suit stores of a few hundred megabytes on a real
+/// machine. A simulated world with many replicas should use [`LsmOptions::tiny`]. Any directory can
+/// be opened with any options.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LsmOptions {
-    /// A memtable of so many bytes is frozen, to become a table.
+    /// The size in bytes at which a memtable is frozen for flushing.
     pub memtable_bytes: u64,
-    /// So many frozen memtables may wait; at one more the writer waits for a table to be made (a write stall).
+    /// The maximum number of frozen memtables. Beyond this, the writer waits for a flush (a write
+    /// stall).
     pub frozen_max: usize,
-    /// A data block is finished once it has so many bytes, unpacked.
+    /// The uncompressed size in bytes at which a data block is finished.
     pub block_bytes: usize,
-    /// In a block, one key of so many is written whole.
+    /// The number of entries between restart points, which are the entries that store their key in
+    /// full.
     pub restart_interval: usize,
-    /// Bits of Bloom filter for each key; 0 for no filters.
+    /// The number of Bloom filter bits per key, or 0 to disable filters.
     pub bloom_bits_per_key: u32,
-    /// How blocks are packed.
+    /// The compression applied to blocks.
     pub compression: Compression,
-    /// Tables of runs at this level and deeper ones are packed. Fresh tables are soon merged again, and packing them
-    /// would cost more than it saves.
+    /// The first level whose tables are compressed. New tables are soon merged again, so
+    /// compressing them would cost more than it saves.
     pub compression_from_level: u32,
-    /// Bytes of blocks that are kept in memory.
+    /// The capacity of the block cache, in bytes.
     pub cache_bytes: usize,
-    /// Compaction begins another table once one has so many bytes.
+    /// The size in bytes at which compaction starts a new table.
     pub table_bytes: u64,
-    /// Background work reads and writes about so many bytes at once.
+    /// The approximate number of bytes that background work reads or writes at a time.
     pub transfer_bytes: usize,
-    /// Which tables are merged, and when.
+    /// The compaction policy, which determines which tables are merged and when.
     pub policy: Policy,
-    /// At so many sorted runs the writer waits for compaction (a write stall): reads must look into all of them.
+    /// The number of sorted runs at which the writer waits for compaction (a write stall). The
+    /// limit exists because reads must search every run.
     pub stall_runs: usize,
-    /// Logs whose memtables became tables are kept for log shipping, the newest, up to so many bytes.
+    /// The maximum total size in bytes of flushed logs that are kept for log shipping. The newest
+    /// logs are kept.
     pub kept_log_bytes: u64,
 }
 
-/// How blocks are packed.
+/// The compression applied to blocks.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Compression {
-    /// Not at all.
+    /// No compression.
     None,
-    /// LZ4, block format.
+    /// LZ4 compression, in the block format.
     #[default]
     Lz4,
 }
@@ -66,8 +71,9 @@ impl Default for LsmOptions {
 }
 
 impl LsmOptions {
-    /// For a thousand replicas in one world, and for tests that want every path taken within a few writes: memtables of
-    /// 1 KiB, blocks of 256 bytes, a cache of 4 KiB.
+    /// Returns options with 1 KiB memtables, 256-byte blocks and a 4 KiB cache. They suit a world
+    /// with a thousand replicas, and tests that need to exercise every code path within a few
+    /// writes.
     pub fn tiny() -> Self {
         Self {
             memtable_bytes: 1024,

@@ -1,4 +1,5 @@
-//! Opening an LSM tree: the manifest, the tables it names, the logs that came after.
+//! Opens an LSM tree by reading the manifest, opening the tables that it lists, and replaying the
+//! later logs.
 
 use std::sync::Arc;
 
@@ -20,20 +21,20 @@ use crate::positions::Positions;
 use crate::snapshots::Snapshots;
 use crate::{Change, EngineError, EngineOptions, Recovery};
 
-/// The files in the directory that are ours, by number.
+/// The numbers of the files in the directory that belong to this engine.
 #[derive(Default)]
 struct Files {
     logs: Vec<FileNumber>,
     tables: Vec<TableId>,
-    /// Files on their way to their name.
+    /// Temporary files that had not been renamed into place yet.
     unfinished: Vec<String>,
 }
 
-/// A log that was read back.
+/// A log that has been replayed.
 struct Replayed {
     wal: Wal,
     memtable: Memtable,
-    /// The number of its last change.
+    /// The sequence number of the log's last change.
     sequence: Sequence,
 }
 
@@ -44,10 +45,12 @@ struct Opening<'a> {
 }
 
 impl LsmEngine {
-    /// Opens the tree on this disk, or makes an empty one. All that was found is durable when this returns.
+    /// Opens the tree on this disk, or creates an empty one. All recovered data is durable when
+    /// this returns.
     ///
     /// # Errors
-    /// [`EngineError::Corrupt`] and [`EngineError::Format`] where a file is not what was written; nothing is changed then.
+    /// Returns [`EngineError::Corrupt`] or [`EngineError::Format`], without changing anything, if a
+    /// file's contents differ from what was written.
     pub fn open(
         disk: &mut dyn Disk,
         options: &EngineOptions,
@@ -81,7 +84,8 @@ impl LsmEngine {
             engine.name_first_log(disk)?;
         }
         if recovery.corrupt_bytes > 0 {
-            // The logs no longer follow each other as they say: a table of each, and a new log.
+            // After a salvage, the links recorded between the logs are no longer accurate. Flush
+            // each log to a table and start a new log.
             engine.flush_all(disk)?;
         }
         Ok((engine, recovery))
@@ -132,7 +136,8 @@ impl LsmEngine {
         }
     }
 
-    /// A tree was just made: the manifest is to say that there is a log, lest its loss looks like an empty tree.
+    /// Records the first log in the manifest of a newly created tree, so that a tree that has lost
+    /// this log cannot be mistaken for an empty one.
     fn name_first_log(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.manifest.edition += 1;
         self.manifest.newest_log = self.wal.number;
@@ -165,7 +170,7 @@ impl Opening<'_> {
         Ok(files)
     }
 
-    /// Reads the manifest, or makes the first one where there is nothing yet.
+    /// Reads the manifest, or creates the first one if the tree has no files yet.
     fn manifest(&mut self, files: &Files) -> Result<Manifest, EngineError> {
         let name = LsmEngine::manifest_name(&self.options.file_prefix);
         let planted = self.options.planted;
@@ -194,7 +199,7 @@ impl Opening<'_> {
         self.options.on_corruption == OnCorruption::Salvage
     }
 
-    /// Opens the tables that the manifest names. A salvage leaves out those that can't be opened.
+    /// Opens the tables that the manifest lists. In salvage mode, skips any that cannot be opened.
     fn version(&mut self, manifest: &Manifest) -> Result<Version, EngineError> {
         let mut version = Version::default();
         for run in &manifest.runs {
@@ -232,7 +237,8 @@ impl Opening<'_> {
         }
     }
 
-    /// Reads the logs that are needed back, and says which of those that are there hold nothing any more.
+    /// Replays the logs that are still needed, and also returns the numbers of the logs that no
+    /// longer hold any data.
     fn logs(
         &mut self,
         manifest: &Manifest,
@@ -264,7 +270,7 @@ impl Opening<'_> {
         Ok((logs, lost))
     }
 
-    /// Reads one log back.
+    /// Replays one log.
     fn log(
         &mut self,
         manifest: &Manifest,
@@ -320,7 +326,7 @@ impl Opening<'_> {
         }))
     }
 
-    /// Logs whose memtables are tables, as far as they are to be kept for log shipping.
+    /// Returns the logs of flushed memtables that should be kept for log shipping.
     fn kept_logs(&mut self, manifest: &Manifest, files: &Files) -> Result<Vec<Wal>, EngineError> {
         let mut kept: Vec<Wal> = Vec::new();
         let mut room = self.options.lsm.kept_log_bytes;
@@ -338,7 +344,7 @@ impl Opening<'_> {
             let mut nothing = |_, _: &[u8]| Ok(());
             let options = self.options.into();
             let found = wal::recover(self.disk, &name, number, None, &[], options, &mut nothing);
-            // What is not as it was is of no use for shipping, and nothing is lost with it.
+            // A corrupt log is useless for shipping, and dropping it loses no data.
             let Ok(Some(wal)) = found.map(|found| found.wal) else {
                 break;
             };
@@ -353,7 +359,8 @@ impl Opening<'_> {
         Ok(kept)
     }
 
-    /// Removes what nothing names: files of jobs that were cut short, and files that were to be removed.
+    /// Removes unreferenced files. These were either left by interrupted jobs or already scheduled
+    /// for removal.
     fn remove_leftovers(
         &mut self,
         manifest: &Manifest,
@@ -372,11 +379,12 @@ impl Opening<'_> {
         for id in files.tables.iter().filter(|id| !named(id)) {
             remove_if_there(self.disk, &format!("{prefix}lsm-{:08}.table", id.0))?;
         }
-        // The newest first: a log must not be there without the one it follows.
+        // Remove the newest first, because a log must never exist without its predecessor.
         for log in files.logs.iter().rev() {
             let is_kept = kept.iter().any(|wal| wal.number == *log);
             let is_needed = *log >= manifest.oldest_log && !lost.contains(log);
-            // What the manifest names stays, if only as an empty file: else its absence would look like damage.
+            // A log that the manifest lists is kept even if it is empty, because its absence would
+            // look like corruption.
             let is_named = [manifest.oldest_log, manifest.newest_log].contains(log);
             if !is_kept && !is_needed && !is_named {
                 remove_if_there(self.disk, &LsmEngine::log_name(prefix, *log))?;
@@ -385,7 +393,8 @@ impl Opening<'_> {
         Ok(())
     }
 
-    /// The log of a tree that has none yet, or whose only log was torn before its first frame.
+    /// Creates a log for a tree that has none yet, or whose only log was torn before its first
+    /// frame.
     fn first_log(
         &mut self,
         manifest: &Manifest,
@@ -408,7 +417,7 @@ impl Opening<'_> {
     }
 }
 
-/// A change whose bytes are parts of `bytes`.
+/// Converts a borrowed change to an owned one that shares the buffer `bytes`.
 pub(super) fn owned(change: ChangeView<'_>, bytes: &Bytes) -> Change {
     let part = |part: &[u8]| bytes.slice_ref(part);
     match change {

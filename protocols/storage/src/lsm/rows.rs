@@ -1,18 +1,21 @@
-//! Rows of a memtable in key order: chunks of neighbours, and a list of where each begins.
+//! The rows of a memtable in key order, stored as chunks of adjacent rows with an index of each
+//! chunk's first key.
 //!
 //! ```text
-//!   firsts   7    31    58          heads of the first keys, one behind the other
-//!   chunks   │    │     └─► heads  58 60 61 77      sorted, each with its place among the rows
+//!   firsts   7    31    58          heads of the chunks' first keys, stored contiguously
+//!   chunks   │    │     └─► heads  58 60 61 77      sorted, each with the index of its row
 //!            ▼    ▼         order   2  0  3  1
-//!            …    …         rows   [60] [77] [58] [61]      in the order in which they came
+//!            …    …         rows   [60] [77] [58] [61]      in insertion order
 //! ```
 //!
-//! A search is one over numbers that lie close together, and one in a chunk over numbers again; rows are not moved when
-//! another comes between them. Waiting for memory is nearly all that a write costs, so a batch says first what it is about to
-//! look for ([`Rows::warm`]), and all of that is fetched at once. A tree of small nodes is a chain of accesses instead, each
-//! of which must wait for the one before.
+//! A lookup searches one contiguous array of integers to find the chunk, and another within the
+//! chunk. Existing rows do not move when a row is inserted between them. Memory latency dominates
+//! the cost of a write, so a batch first prefetches the data for all of its keys at once
+//! ([`Rows::warm`]). A tree of small nodes would instead need a chain of memory accesses, each
+//! waiting for the previous one.
 //!
-//! A clone copies two pointers; the first write after it copies the list, and a chunk with the first write to that.
+//! Cloning copies two pointers. The first write afterwards copies the list of chunks, and each
+//! chunk is copied when it is first written.
 
 use std::cmp::Ordering;
 use std::sync::Arc;
@@ -22,16 +25,16 @@ use bytes::Bytes;
 use super::memtable::Versions;
 use crate::keyed::{Key, Probe};
 
-/// A chunk of so many rows is split.
+/// The number of rows at which a chunk is split.
 const CHUNK_ROWS: usize = 128;
 
-/// How many keys are worth looking for together.
+/// The maximum number of keys that are worth prefetching together.
 pub(super) const WARM_KEYS: usize = 64;
 
-/// Neighbours in key order.
+/// A group of rows that are adjacent in key order.
 #[derive(Clone, Default)]
 struct Chunk {
-    /// In key order: the head of each key, and where its row is.
+    /// The cached eight bytes of each key, in key order. `order` holds the index of each key's row.
     heads: Vec<u64>,
     order: Vec<u8>,
     rows: Vec<(Bytes, Versions)>,
@@ -42,7 +45,8 @@ impl Chunk {
         &self.rows[usize::from(self.order[at])]
     }
 
-    /// The first place whose key is not less than the one that is looked for, and whether it is that key.
+    /// Returns the position of the first key that is not less than the probe, and whether that key
+    /// equals the probe.
     #[inline]
     fn seek(&self, probe: &Probe<'_>) -> (usize, bool) {
         let mut low = self.heads.partition_point(|&head| head < probe.head);
@@ -67,7 +71,8 @@ impl Chunk {
         self.rows.push(row);
     }
 
-    /// Takes the upper half out; of a chunk to whose end a row is to be added, as when rows come in order, less than that.
+    /// Splits off the upper half of the chunk. If the new row goes at the end, as with sequential
+    /// inserts, a smaller part is split off.
     fn split_off(&mut self, at: usize) -> Self {
         let half = match at == self.heads.len() {
             true => CHUNK_ROWS - CHUNK_ROWS / 16,
@@ -84,17 +89,17 @@ impl Chunk {
     }
 }
 
-/// See the [module](self).
+/// The sorted rows of a memtable. See the [module](self) documentation.
 #[derive(Clone, Default)]
 pub(super) struct Rows {
-    /// The head of each chunk's first key.
+    /// The cached eight bytes of each chunk's first key.
     firsts: Arc<Vec<u64>>,
-    /// None of them empty.
+    /// The chunks, none of which is empty.
     chunks: Arc<Vec<Arc<Chunk>>>,
     count: usize,
 }
 
-/// A place: a chunk, and how many of its rows are before.
+/// A row's position, given as a chunk index and an offset within that chunk.
 type Seat = (usize, usize);
 
 impl Rows {
@@ -106,7 +111,8 @@ impl Rows {
         self.count == 0
     }
 
-    /// The last chunk that begins with the key or one before it; else the first.
+    /// Returns the last chunk whose first key is not greater than the probe, or the first chunk if
+    /// there is none.
     #[inline]
     fn chunk_of(&self, probe: &Probe<'_>) -> usize {
         let low = self.firsts.partition_point(|&first| first < probe.head);
@@ -116,7 +122,7 @@ impl Rows {
         low.saturating_sub(1)
     }
 
-    /// What a key holds.
+    /// Returns the versions stored for a key.
     #[inline]
     pub(super) fn get(&self, probe: &Probe<'_>) -> Option<&Versions> {
         let chunk = self.chunks.get(self.chunk_of(probe))?;
@@ -124,8 +130,8 @@ impl Rows {
         is_there.then(|| &chunk.row(at).1)
     }
 
-    /// Brings what writing these keys looks at into the processor's caches, and changes nothing. Of more than
-    /// [`WARM_KEYS`] the others are left out.
+    /// Prefetches into the processor's caches the data that writing these keys will access. Only
+    /// the first [`WARM_KEYS`] keys are prefetched.
     pub(super) fn warm(&self, heads: impl Iterator<Item = u64>) {
         let mut places = [(0, 0); WARM_KEYS];
         let mut count = 0;
@@ -138,7 +144,7 @@ impl Rows {
         for &(chunk, _) in &places[..count] {
             loaded ^= self.chunks.get(chunk).map_or(0, |chunk| chunk.rows.len());
         }
-        // Nothing hangs on what is loaded, so that all of it is under way at once.
+        // No load depends on the result of another, so they can all be in flight at once.
         const LINE_HEADS: usize = 8;
         for &(chunk, _) in &places[..count] {
             let Some(chunk) = self.chunks.get(chunk) else {
@@ -153,7 +159,8 @@ impl Rows {
         std::hint::black_box(loaded);
     }
 
-    /// Puts a row in; `change` gets what the key holds, if it holds something, and what it is to hold now.
+    /// Inserts a row. If the key already exists, `change` receives its current versions and the new
+    /// ones.
     pub(super) fn put(
         &mut self,
         key: Key,
@@ -194,7 +201,8 @@ impl Rows {
         self.count += 1;
     }
 
-    /// Where the first key is that is not less than the one that is looked for, or, if `is_after`, greater.
+    /// Returns the position of the first key that is greater than or equal to the probe. If
+    /// `is_after` is set, the key must be strictly greater.
     fn seat_of(&self, probe: &Probe<'_>, is_after: bool) -> Seat {
         let index = self.chunk_of(probe);
         let Some(chunk) = self.chunks.get(index) else {
@@ -204,7 +212,7 @@ impl Rows {
         self.seat(index, at + usize::from(is_there && is_after))
     }
 
-    /// The end of a chunk is the beginning of the next.
+    /// Normalises a position, so that the end of a chunk becomes the start of the next.
     fn seat(&self, chunk: usize, at: usize) -> Seat {
         match self
             .chunks
@@ -216,7 +224,8 @@ impl Rows {
         }
     }
 
-    /// The rows from a key on, or after it, up to another.
+    /// Returns the rows from `from` up to but excluding `to`. The start key can be included or
+    /// excluded.
     pub(super) fn range(
         &self,
         from: Option<(&Probe<'_>, After)>,
@@ -232,14 +241,14 @@ impl Rows {
     }
 }
 
-/// Whether a range begins after its first key.
+/// Whether a range excludes its start key.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum After {
     Yes,
     No,
 }
 
-/// See [`Rows::range`].
+/// The iterator returned by [`Rows::range`].
 #[derive(Clone)]
 pub(super) struct RowsRange<'a> {
     rows: &'a Rows,

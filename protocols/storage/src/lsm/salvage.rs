@@ -1,10 +1,11 @@
-//! Salvage: of every key the newest version in any table or log that can be read.
+//! Salvage for the LSM tree, which recovers the newest version of every key in any readable table
+//! or log.
 //!
-//! Which version is the newest is told by sequence numbers, so that neither levels nor the manifest are needed. All tables and the logs
-//! are read side by side in the order of their keys, a block of each at a time.
+//! Sequence numbers identify the newest version, so neither the levels nor the manifest are needed.
+//! All tables and logs are merged in key order, reading one block of each at a time.
 //!
-//! Without the manifest every table and log is read that is there. Some may be left over from a merge that had ended: a key that was
-//! deleted since can come back by them.
+//! If the manifest is unavailable, every table and log on the disk is read. Some may be left over
+//! from a completed merge, and can resurrect keys that have since been deleted.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap, VecDeque};
@@ -26,7 +27,7 @@ use crate::{Change, EngineError, batch};
 /// A version of a key.
 type Version = (Bytes, Sequence, Option<Bytes>);
 
-/// Where versions come from, in the order of their keys and from the newest to the oldest.
+/// A source of versions, sorted by key and then from newest to oldest.
 enum Source {
     Logs(VecDeque<Version>),
     Table {
@@ -44,7 +45,7 @@ enum Blocks {
     Scattered(Vec<Bytes>),
 }
 
-/// Hands on every row that can be read.
+/// Reports every readable row.
 pub(crate) fn salvage(salvage: &mut Salvage<'_>) -> Result<(), EngineError> {
     let manifest = manifest(salvage)?;
     let (tables, logs) = files(salvage, manifest.as_ref())?;
@@ -97,7 +98,7 @@ fn manifest(salvage: &mut Salvage<'_>) -> Result<Option<Manifest>, EngineError> 
     Ok(None)
 }
 
-/// The tables and logs that count, by number.
+/// Returns the tables and logs to read, ordered by number.
 fn files(
     salvage: &mut Salvage<'_>,
     manifest: Option<&Manifest>,
@@ -128,7 +129,7 @@ fn files(
         for id in &gone {
             salvage.lost(&table_name(salvage, **id), 0..0, "the file is missing");
         }
-        // The manifest can be of another time than the tables; then everything counts that is there.
+        // The manifest may not match the tables on the disk, in which case all files are read.
         if gone.is_empty() {
             tables.retain(|id| named.contains(id));
             logs.retain(|(number, _)| manifest.oldest_log.0 <= *number);
@@ -149,7 +150,7 @@ fn table_name(salvage: &Salvage<'_>, id: TableId) -> String {
     salvage.name(&format!("lsm-{:08}.table", id.0))
 }
 
-/// The newest version of each key in the logs.
+/// Reads the newest version of each key in the logs.
 fn read_logs(
     salvage: &mut Salvage<'_>,
     logs: &[String],
@@ -194,7 +195,7 @@ fn read_logs(
     Ok(Source::Logs(versions.collect()))
 }
 
-/// Opens a table by what it says of itself, or finds its blocks without.
+/// Opens a table using its own footer, or scans for its blocks if that fails.
 fn open_table(
     salvage: &mut Salvage<'_>,
     id: TableId,
@@ -240,7 +241,7 @@ fn open_table(
 }
 
 impl Source {
-    /// The next version.
+    /// Returns the next version.
     fn next(&mut self, salvage: &mut Salvage<'_>) -> Result<Option<Version>, EngineError> {
         let (name, blocks, next, at) = match self {
             Self::Logs(versions) => return Ok(versions.pop_front()),

@@ -1,14 +1,16 @@
-//! Range tombstones: "every key from here to there is gone", as one small record.
+//! Range tombstones, each of which deletes a whole range of keys with one small record.
 //!
-//! They overlap as they please when they are written. Kept as *fragments*, pieces that do not overlap, each with the
-//! sequence numbers that deleted it, newest first, one search answers which of them a snapshot sees over a key:
+//! Range tombstones can overlap arbitrarily when they are written. They are stored as
+//! non-overlapping *fragments*, each with the sequence numbers of the deletes that cover it, newest
+//! first. A single search then finds the deletes that cover a key in a given snapshot:
 //!
 //! ```text
 //!   written     ├── 7 ──────────┤           fragments   ├── 7 ──┼─ 9 7 ─┼── 9 ──┤
 //!                       ├── 9 ──────────┤
 //! ```
 //!
-//! A value is gone where a fragment over its key has a number that is greater than its own and visible.
+//! A value is deleted if the fragment that covers its key has a visible sequence number greater
+//! than the value's.
 
 use std::sync::Arc;
 
@@ -16,18 +18,18 @@ use bytes::Bytes;
 
 use super::{Sequence, varint};
 
-/// A piece of the keys that one or more range deletes cover.
+/// A key range that is covered by one or more range deletes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Fragment {
-    /// The smallest key, inclusive.
+    /// The inclusive lower bound.
     pub(super) from: Bytes,
-    /// The largest key, exclusive; `None`: past the last.
+    /// The exclusive upper bound, or `None` if the range is unbounded.
     pub(super) to: Option<Bytes>,
-    /// The deletes over it, the newest first.
+    /// The sequence numbers of the deletes that cover the range, newest first.
     pub(super) sequences: Vec<Sequence>,
 }
 
-/// Fragments in key order, without overlap.
+/// A set of range tombstones, stored as non-overlapping fragments in key order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Tombstones {
     fragments: Arc<Vec<Fragment>>,
@@ -42,7 +44,7 @@ impl Tombstones {
         self.fragments.iter()
     }
 
-    /// Adds a range delete. An empty range adds nothing.
+    /// Adds a range delete. An empty range is ignored.
     pub(super) fn insert(&mut self, from: &Bytes, to: Option<&Bytes>, sequence: Sequence) {
         if to.is_some_and(|to| to <= from) {
             return;
@@ -90,7 +92,7 @@ impl Tombstones {
         }
     }
 
-    /// Adds all deletes of `other`.
+    /// Adds all range deletes from `other`.
     pub(super) fn insert_all(&mut self, other: &Self) {
         for fragment in other.iter() {
             for &sequence in &fragment.sequences {
@@ -99,7 +101,8 @@ impl Tombstones {
         }
     }
 
-    /// The newest delete over `key` that is no newer than `most`; zero where there is none.
+    /// Returns the sequence number of the newest delete that covers `key` and is no newer than
+    /// `most`, or zero if there is none.
     #[inline]
     pub(super) fn newest_over(&self, key: &[u8], most: Sequence) -> Sequence {
         if self.fragments.is_empty() {
@@ -119,7 +122,8 @@ impl Tombstones {
         visible.copied().unwrap_or(Sequence(0))
     }
 
-    /// The oldest delete over `key` that is newer than `least`, as far as there is one.
+    /// Returns the sequence number of the oldest delete that covers `key` and is newer than
+    /// `least`, if there is one.
     pub(super) fn oldest_over_after(&self, key: &[u8], least: Sequence) -> Option<Sequence> {
         let fragment = self.fragment_over(key)?;
         let newer = fragment.sequences.iter().rev();
@@ -135,7 +139,8 @@ impl Tombstones {
         is_over.then_some(fragment)
     }
 
-    /// What of them is over keys from `from` (inclusive; `None`: the first) to `to` (exclusive; `None`: past the last).
+    /// Returns the tombstones clipped to the range from `from` (inclusive) to `to` (exclusive). A
+    /// bound of `None` leaves that side unbounded.
     pub(super) fn clipped(&self, from: Option<&Bytes>, to: Option<&Bytes>) -> Self {
         let within = self.iter().filter_map(|fragment| {
             let begin = from.map_or(&fragment.from, |from| from.max(&fragment.from));
@@ -154,7 +159,7 @@ impl Tombstones {
         }
     }
 
-    /// Keeps of the deletes those that `keep` wants, of each fragment.
+    /// Returns a copy in which each fragment has only the deletes for which `keep` returns `true`.
     pub(super) fn retain(&self, mut keep: impl FnMut(&Fragment, Sequence) -> bool) -> Self {
         let kept = self.iter().filter_map(|fragment| {
             let mut sequences = fragment.sequences.clone();
@@ -169,14 +174,14 @@ impl Tombstones {
         }
     }
 
-    /// How many deletes of fragments there are.
+    /// Returns the total number of deletes across all fragments.
     pub(super) fn count(&self) -> u64 {
         self.iter()
             .map(|fragment| fragment.sequences.len() as u64)
             .sum()
     }
 
-    /// Bytes they take in memory.
+    /// Returns the memory used by the tombstones, in bytes.
     pub(super) fn memory_bytes(&self) -> usize {
         let bytes = |fragment: &Fragment| {
             size_of::<Fragment>()
@@ -187,7 +192,7 @@ impl Tombstones {
         self.iter().map(bytes).sum()
     }
 
-    /// Pushes them as they stand in a table:
+    /// Appends the tombstones to `out` in the encoding that tables use:
     ///
     /// ```text
     ///   number of fragments · for each: length of from · from · 0, or length of to + 1 · to · count · sequences  (varints)
@@ -209,7 +214,7 @@ impl Tombstones {
         }
     }
 
-    /// Reads them back; `None` if they are not well formed.
+    /// Decodes the tombstones, or returns `None` if they are malformed.
     pub(super) fn decode(bytes: &Bytes) -> Option<Self> {
         let (count, mut at) = varint::read_len(bytes, 0)?;
         let mut fragments: Vec<Fragment> = Vec::new();
@@ -263,7 +268,7 @@ fn take_len(bytes: &Bytes, at: &mut usize, len: usize) -> Option<Bytes> {
     Some(taken)
 }
 
-/// Cuts the fragment that `key` is within, if there is one, in two.
+/// Splits the fragment that contains `key` at that key, if there is such a fragment.
 fn split_at(fragments: &mut Vec<Fragment>, key: &Bytes) {
     let after = fragments.partition_point(|fragment| fragment.from < *key);
     let Some(index) = after.checked_sub(1) else {
@@ -298,7 +303,8 @@ mod tests {
             clip in (proptest::option::of(0..12_u8), proptest::option::of(0..12_u8)),
         ) {
             let mut tombstones = Tombstones::default();
-            // In another order than they were written in, as when tables are merged.
+            // Insert the deletes in a different order from the one in which they were written, as
+            // happens when tables are merged.
             for turn in 0..deletes.len() {
                 let i = turn * 5 % deletes.len();
                 let i = if deletes.len() % 5 == 0 { turn } else { i };

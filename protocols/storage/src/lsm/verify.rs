@@ -1,4 +1,4 @@
-//! Reading every byte of a tree and checking it against every invariant.
+//! Verification, which reads every byte of an LSM tree and checks all of its invariants.
 
 use std::collections::BTreeSet;
 
@@ -61,7 +61,7 @@ impl LsmEngine {
         Ok(())
     }
 
-    /// The files that are there are those that should be.
+    /// Checks that the directory contains exactly the expected files.
     fn verify_directory(&self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let tables = self.version.tables().map(|table| table.name.to_string());
         let frozen = self.frozen.iter().map(|frozen| &frozen.wal);
@@ -87,7 +87,7 @@ impl LsmEngine {
     }
 
     fn verify_table(&self, disk: &mut dyn Disk, table: &Table) -> Result<(), EngineError> {
-        // What was read when it was opened must still be there.
+        // The metadata that was read when the table was opened must still be on the disk.
         let expected = Expected {
             id: table.id,
             file_bytes: table.file_bytes,
@@ -122,7 +122,7 @@ impl LsmEngine {
     }
 }
 
-/// What was read of a table so far.
+/// The state accumulated while verifying a table's entries.
 #[derive(Default)]
 struct Seen {
     last: Option<(Vec<u8>, Sequence)>,

@@ -1,4 +1,5 @@
-//! A version of the tree: its sorted runs, the newest first. A flush or a compaction puts another version in its place.
+//! A version of the tree, which lists its sorted runs from newest to oldest. Each flush or
+//! compaction replaces it with a new version.
 
 use std::sync::Arc;
 
@@ -18,7 +19,7 @@ pub(super) struct Run {
     pub(super) tables: Tables,
 }
 
-/// See the [module](self).
+/// A version of the tree. See the [module](self) documentation.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Version {
     pub(super) runs: Vec<Run>,
@@ -35,7 +36,7 @@ impl InRun for Arc<Table> {
 }
 
 impl Run {
-    /// The table that `key` would be in.
+    /// Returns the table whose range contains `key`.
     #[inline]
     pub(super) fn table_of(&self, key: &[u8]) -> Option<&Arc<Table>> {
         let tables = &self.tables;
@@ -50,12 +51,13 @@ impl Run {
 }
 
 impl Version {
-    /// All tables.
+    /// Returns all tables of this version.
     pub(super) fn tables(&self) -> impl Iterator<Item = &Arc<Table>> {
         self.runs.iter().flat_map(|run| run.tables.iter())
     }
 
-    /// What stands in it of `key`, as of `most`: the value; or `None` where it is deleted or was never there.
+    /// Returns the value of `key` as of the sequence number `most`, or `None` if the key is deleted
+    /// or was never written.
     pub(super) fn get(
         &self,
         reader: &mut Reader<'_>,
@@ -75,7 +77,7 @@ impl Version {
             if let Some((sequence, value)) = table.get(reader, key, hash, most)? {
                 return Ok(value.filter(|_| sequence > covered));
             }
-            // What is older than this run is older than the delete.
+            // All entries in older runs are older than the range delete.
             if covered > Sequence(0) {
                 return Ok(None);
             }
@@ -83,7 +85,7 @@ impl Version {
         Ok(None)
     }
 
-    /// As a policy sees it.
+    /// Returns the description of this version that compaction policies use.
     pub(super) fn shape(&self) -> Shape {
         let shape = |table: &Arc<Table>| TableShape {
             id: table.id,
@@ -101,7 +103,7 @@ impl Version {
         }
     }
 
-    /// As the manifest says it.
+    /// Returns the description of this version that the manifest stores.
     pub(super) fn records(&self) -> Vec<RunRecord> {
         let record = |table: &Arc<Table>| TableRecord {
             id: table.id,
@@ -115,7 +117,7 @@ impl Version {
         runs.collect()
     }
 
-    /// With one more run, the newest.
+    /// Returns a new version with the flushed table as its newest run.
     pub(super) fn with_flushed(&self, table: Arc<Table>) -> Self {
         let flushed = Run {
             level: 0,
@@ -128,7 +130,7 @@ impl Version {
         }
     }
 
-    /// After a task of which `tables` came.
+    /// Returns the new version after `task` has completed and produced `tables`.
     pub(super) fn after(&self, task: &Task, tables: Vec<Arc<Table>>) -> Self {
         let runs = self.runs.iter().map(|run| (run.level, run.tables.to_vec()));
         let runs = replace(runs.collect(), task, tables).into_iter();
@@ -142,7 +144,7 @@ impl Version {
         }
     }
 
-    /// The runs older than every input of a task.
+    /// Returns the runs that are older than every input of a task.
     pub(super) fn older_than(&self, task: &Task) -> Vec<Run> {
         let has_input = |run: &Run| {
             run.tables
@@ -153,8 +155,8 @@ impl Version {
         self.runs[oldest.map_or(0, |oldest| oldest + 1)..].to_vec()
     }
 
-    /// Says what is wrong with the order of its tables, if anything is: within a run they must be in key order and must not
-    /// overlap.
+    /// Checks that the tables in each run are in key order and do not overlap, and returns a
+    /// description of any violation.
     pub(super) fn disorder(&self) -> Option<String> {
         for run in &self.runs {
             for pair in run.tables.windows(2) {

@@ -1,4 +1,5 @@
-//! The logs: one for each memtable, so that a log can be removed as soon as its memtable is a table.
+//! The write-ahead logs. Each memtable has its own log, which can be removed as soon as the
+//! memtable has been flushed to a table.
 //!
 //! ```text
 //!   lsm-00000007.log   frames of `frame`, magic "seedblsw", version 1
@@ -7,12 +8,14 @@
 //!     other payloads   1u8 · sequence of the first change u64 · the changes, as `batch` writes them
 //! ```
 //!
-//! # One log after the other
+//! # Ordering across logs
 //!
-//! Recovery must find a prefix of what was written, across logs too: of what a crash tore off the end of one log, nothing
-//! later may be left in the next. So each log says where the one before ended. If that one is shorter now, its end was not
-//! durable; then nothing in this log was promised either, since `LsmEngine::sync_logs` syncs the older log first; and all of it is cut
-//! off with the torn tail. Unless a frame in it proves that something was durable: then the older log is not torn but damaged.
+//! Recovery must produce a prefix of the writes, even across logs. If a crash tears the end of one
+//! log, no later writes may survive in the next. Each log therefore records where its predecessor
+//! ended. If the predecessor is now shorter, its end was not durable. In that case, nothing in the
+//! newer log was acknowledged either, because `LsmEngine::sync_logs` syncs the older log first. The
+//! newer log is therefore discarded along with the torn tail. However, if a frame in the newer log
+//! proves that part of that log was durable, the older log is treated as corrupt rather than torn.
 
 use std::ops::ControlFlow;
 
@@ -23,7 +26,7 @@ use crate::frame::{FILE_HEADER_BYTES, FileKind, FrameLog, FrameOptions, claimed_
 use crate::shipping::Payloads;
 use crate::{Change, EngineError, Lsn, Planted, batch};
 
-/// What the header of a log says.
+/// The header fields that identify a log file.
 pub const LOG_KIND: FileKind = FileKind {
     magic: *b"seedblsw",
     version: 1,
@@ -33,17 +36,18 @@ pub const LOG_KIND: FileKind = FileKind {
 const TAG_BEGIN: u8 = 0;
 const TAG_BATCH: u8 = 1;
 const BEGIN_BYTES: usize = 1 + 4 * 8;
-/// Bytes before the changes of a batch.
+/// The number of bytes that precede a batch's changes.
 pub(super) const BATCH_HEAD_BYTES: usize = 1 + 8;
 
-/// What a log says of itself.
+/// The metadata in a log's first frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct LogBegin {
-    /// The position where it begins.
+    /// The position at which the log begins.
     pub(super) lsn: Lsn,
-    /// The last sequence number before it.
+    /// The last sequence number before the log.
     pub(super) sequence: Sequence,
-    /// The log before it, and where that one's last frame ends.
+    /// The number of the previous log. `before_end` is the offset at which that log's last frame
+    /// ends.
     pub(super) before: FileNumber,
     pub(super) before_end: u64,
 }
@@ -73,23 +77,23 @@ impl LogBegin {
     }
 }
 
-/// One log.
+/// The write-ahead log of one memtable.
 #[derive(Clone, Debug)]
 pub(super) struct Wal {
     pub(super) number: FileNumber,
     pub(super) frames: FrameLog,
     pub(super) begin: LogBegin,
-    /// Batches in it.
+    /// The number of batches in the log.
     pub(super) batches: u64,
 }
 
 impl Wal {
-    /// The position of its end.
+    /// Returns the position of the end of the log.
     pub(super) fn end(&self) -> Lsn {
         Lsn(self.begin.lsn.0 + self.batches)
     }
 
-    /// Makes a log that follows another.
+    /// Creates a log that follows another log.
     pub(super) fn create(
         disk: &mut dyn Disk,
         name: &str,
@@ -109,7 +113,7 @@ impl Wal {
         Ok(wal)
     }
 
-    /// Appends a batch whose first change has the number `first`.
+    /// Appends a batch whose first change has the sequence number `first`.
     pub(super) fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -125,12 +129,12 @@ impl Wal {
         Ok(())
     }
 
-    /// Whether everything in it is known to be durable.
+    /// Returns whether the whole log is known to be durable.
     pub(super) fn is_durable(&self) -> bool {
         self.frames.data_end() <= self.frames.durable()
     }
 
-    /// What this log would have to say of the one before, if the next one began now.
+    /// Returns the metadata for a log that would begin directly after the current end of this one.
     pub(super) fn successor(&self, sequence: Sequence) -> LogBegin {
         LogBegin {
             lsn: self.end(),
@@ -140,12 +144,12 @@ impl Wal {
         }
     }
 
-    /// A sync is done.
+    /// Handles a completed sync.
     pub(super) fn on_synced(&mut self, ticket: SyncTicket) {
         self.frames.on_synced(ticket);
     }
 
-    /// Closes and removes it.
+    /// Closes and removes the log.
     pub(super) fn remove(self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let name = self.frames.name().to_owned();
         self.frames.close(disk)?;
@@ -153,13 +157,13 @@ impl Wal {
     }
 }
 
-/// A payload as it stands in a log.
+/// A decoded payload of a log frame.
 pub(super) enum Payload<'a> {
     Begin(LogBegin),
     Batch(Sequence, &'a [u8]),
 }
 
-/// Takes a payload apart.
+/// Decodes the payload of a log frame.
 pub(super) fn decode(payload: &[u8]) -> Result<Payload<'_>, String> {
     let bad = || "a log record is malformed".to_owned();
     match payload.first() {
@@ -175,20 +179,23 @@ pub(super) fn decode(payload: &[u8]) -> Result<Payload<'_>, String> {
     }
 }
 
-/// What is done with each batch as it is read: the number of its first change, and the changes. An error says what is wrong.
+/// A callback that receives each batch's first sequence number and its changes. An error describes
+/// what is wrong with the batch.
 pub(super) type OnBatch<'a> = dyn FnMut(Sequence, &[u8]) -> Result<(), String> + 'a;
 
-/// What recovery of one log found.
+/// The result of recovering one log.
 pub(super) struct RecoveredWal {
-    /// The log; `None`: nothing in it was promised, and it is empty now.
+    /// The recovered log, or `None` if the log was emptied because none of its writes had been
+    /// acknowledged.
     pub(super) wal: Option<Wal>,
     pub(super) torn_bytes: u64,
     pub(super) corrupt_bytes: u64,
     pub(super) read_bytes: u64,
 }
 
-/// Opens a log and hands its batches to `on_batch`. `before` is the log before it and where that one's last frame ends, if
-/// it is still there: this one must follow it. Of the logs in `lost` nothing is left.
+/// Opens a log and passes its batches to `on_batch`. If the previous log still exists, it is passed
+/// as `before`, and this log must continue from its end. `lost` lists the logs whose contents were
+/// completely lost.
 pub(super) fn recover(
     disk: &mut dyn Disk,
     name: &str,
@@ -230,7 +237,8 @@ pub(super) fn recover(
     }
     let (frames, found) = opened?;
     if begin.is_none() && batches > 0 {
-        // A salvage of what has lost its beginning: it follows what there is.
+        // The log lost its first frame and is being salvaged, so assume that it follows the
+        // previous log.
         begin = Some(
             before
                 .map(|before| before.successor(Sequence(0)))
@@ -251,7 +259,8 @@ pub(super) fn recover(
     })
 }
 
-/// Empties a log whose forerunner has lost its end, unless it proves that the forerunner's end was durable.
+/// Empties a log whose predecessor has lost its tail. If this log proves that the lost tail was
+/// durable, reports corruption instead.
 fn cut_off(
     disk: &mut dyn Disk,
     name: &str,
@@ -279,7 +288,8 @@ fn cut_off(
 }
 
 impl Wal {
-    /// Pushes the batches after `to` to `payloads` and moves `to` on; false once no more fits.
+    /// Appends the batches after `to` to `payloads`, and advances `to`. Returns `false` once no
+    /// more batches fit.
     pub(super) fn ship(
         &mut self,
         disk: &mut dyn Disk,

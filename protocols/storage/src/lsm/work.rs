@@ -1,4 +1,5 @@
-//! Background work: which job is next, its slices, and how the tree changes in one step when it is done.
+//! Background work. This module chooses the next job, runs it in slices, and updates the tree
+//! atomically when the job finishes.
 
 use std::sync::Arc;
 
@@ -14,17 +15,18 @@ use super::wal::Wal;
 use super::{FileNumber, Frozen, LsmEngine, Sequence, TableId};
 use crate::{EngineError, Lsn, Planted, Progress};
 
-/// Jobs under way, and what was done.
+/// The background jobs in progress, and statistics on completed work.
 #[derive(Clone, Default)]
 pub(super) struct Work {
     pub(super) flush: Option<FlushJob>,
     pub(super) merge: Option<MergeJob>,
-    /// Whether the policy has said that there is nothing to do with this version.
+    /// Whether the policy has reported that the current version needs no compaction.
     pub(super) is_settled: bool,
     pub(super) flushes: u64,
     pub(super) merges: u64,
     pub(super) moves: u64,
-    /// Writes that had to wait for a flush or for compaction, and the bytes that were read and written meanwhile.
+    /// The number of writes that had to wait for a flush or a compaction. `stalled_bytes` counts
+    /// the bytes read and written while they waited.
     pub(super) stalls: u64,
     pub(super) stalled_bytes: u64,
     pub(super) flushed_bytes: u64,
@@ -32,7 +34,7 @@ pub(super) struct Work {
 }
 
 impl LsmEngine {
-    /// Works until about `budget` bytes were read and written.
+    /// Performs background work until approximately `budget` bytes have been read and written.
     pub(super) fn work_for(
         &mut self,
         disk: &mut dyn Disk,
@@ -56,8 +58,8 @@ impl LsmEngine {
         })
     }
 
-    /// Before a write: freezes a full memtable. If too many wait already, or too many runs are there, the writer does the
-    /// work first.
+    /// Freezes the memtable if it is full, to make room for a write. If there are already too many
+    /// frozen memtables or runs, the writer first performs background work.
     #[inline]
     pub(super) fn make_room(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         if self.active.bytes < self.options.memtable_bytes {
@@ -83,7 +85,7 @@ impl LsmEngine {
         self.freeze(disk)
     }
 
-    /// Freezes the memtable and begins another one, with a log of its own.
+    /// Freezes the memtable and starts a new one with its own log.
     pub(super) fn freeze(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let number = FileNumber(self.next_file);
         self.next_file += 1;
@@ -106,7 +108,7 @@ impl LsmEngine {
         Ok(())
     }
 
-    /// Makes tables of all memtables. Returns how many bytes were read and written.
+    /// Flushes all memtables to tables, and returns the number of bytes read and written.
     pub(super) fn flush_all(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {
         let mut bytes = 0;
         if !self.active.is_empty() {
@@ -116,7 +118,7 @@ impl LsmEngine {
         Ok(bytes)
     }
 
-    /// Makes tables of all memtables and merges everything into one run.
+    /// Flushes all memtables and merges all tables into one run.
     pub(super) fn compact_all(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {
         let mut bytes = self.finish_begun(disk)?;
         bytes += self.flush_all(disk)?;
@@ -126,13 +128,13 @@ impl LsmEngine {
         Ok(bytes)
     }
 
-    /// Merges what a task says, from its beginning to its end.
+    /// Runs a compaction task to completion.
     pub(super) fn run_task(&mut self, disk: &mut dyn Disk, task: Task) -> Result<u64, EngineError> {
         self.begin_merge(disk, task)?;
         self.finish_begun(disk)
     }
 
-    /// Finishes the merge that is under way, if one is.
+    /// Finishes the merge in progress, if there is one.
     fn finish_begun(&mut self, disk: &mut dyn Disk) -> Result<u64, EngineError> {
         let mut bytes = 0;
         while self.work.merge.is_some() {
@@ -145,7 +147,8 @@ impl LsmEngine {
         Retention::new(self.snapshots.contents().copied(), self.maker.planted)
     }
 
-    /// A slice of making a table of the oldest frozen memtable; false if there is none.
+    /// Performs one slice of flushing the oldest frozen memtable. Returns `false` if there is no
+    /// frozen memtable.
     fn step_flush(
         &mut self,
         disk: &mut dyn Disk,
@@ -210,7 +213,8 @@ impl LsmEngine {
         self.let_go_of(disk, frozen.wal)
     }
 
-    /// A log whose memtable is a table: kept for log shipping, or removed.
+    /// Retires a log whose memtable has been flushed, either keeping it for log shipping or
+    /// removing it.
     fn let_go_of(&mut self, disk: &mut dyn Disk, wal: Wal) -> Result<(), EngineError> {
         if self.options.kept_log_bytes > 0 {
             self.kept.push(wal);
@@ -233,7 +237,7 @@ impl LsmEngine {
         removed(wal.remove(disk))
     }
 
-    /// A slice of compaction; false if there is nothing to do.
+    /// Performs one slice of compaction. Returns `false` if there is nothing to do.
     fn step_merge(
         &mut self,
         disk: &mut dyn Disk,
@@ -334,7 +338,7 @@ impl LsmEngine {
             .map_err(|error| self.given_up(disk, error, &[], &[]))
     }
 
-    /// What the manifest says of logs, where that does not change.
+    /// Returns the manifest's current log fields, for an update that does not change them.
     fn unchanged(&self) -> (FileNumber, (Sequence, Lsn)) {
         let manifest = &self.manifest;
         (
@@ -343,7 +347,7 @@ impl LsmEngine {
         )
     }
 
-    /// Puts another version in the place of this one, on the disk and in memory.
+    /// Replaces the current version with `version`, both on disk and in memory.
     fn install(
         &mut self,
         disk: &mut dyn Disk,
@@ -394,7 +398,8 @@ impl LsmEngine {
         Ok(())
     }
 
-    /// A job has failed: what it has made is removed, as far as that is possible. After a failed sync nothing is touched.
+    /// Cleans up after a failed job by removing its files where possible. Nothing is removed after
+    /// a failed sync.
     fn given_up(
         &mut self,
         disk: &mut dyn Disk,
@@ -413,7 +418,7 @@ impl LsmEngine {
         let open = files.iter().map(|(name, file)| (name, Some(*file)));
         for (name, file) in open.chain(names.iter().map(|name| (name, None))) {
             let closed = file.map_or(Ok(()), |file| disk.close(file));
-            // What can't be removed now is removed when the engine is opened again.
+            // Files that cannot be removed now are removed when the engine is next opened.
             if closed == Err(DiskError::Killed) || disk.remove(name) == Err(DiskError::Killed) {
                 return DiskError::Killed.into();
             }
@@ -422,7 +427,8 @@ impl LsmEngine {
     }
 }
 
-/// A file that could not be removed is left over: opening the engine removes it.
+/// Ignores a failure to remove a file, because leftover files are removed when the engine is next
+/// opened.
 fn removed(outcome: Result<(), EngineError>) -> Result<(), EngineError> {
     match outcome {
         Err(EngineError::Disk(DiskError::Killed)) => outcome,

@@ -1,9 +1,9 @@
-//! Splits, merges and rebalancing: what a change of a leaf does to the pages around it.
+//! Splits, merges and rebalancing, which propagate a change in a leaf to the surrounding pages.
 //!
 //! ```text
 //!   put ── the leaf has room ──► one cell set in place
-//!       └─ it has none ──► deal its cells out to 2 or 3 leaves ──► edit the parent ── no room ──► split it ──► edit its …
-//!   delete ── one cell removed ── under a quarter full ──► merge, or deal out anew ──► edit the parent ──► as above
+//!       └─ it has none ──► spread its cells over 2 or 3 leaves ──► edit the parent ── no room ──► split it ──► edit its …
+//!   delete ── one cell removed ── under a quarter full ──► merge, or redistribute ──► edit the parent ──► as above
 //! ```
 
 use seedbed_sim::Disk;
@@ -16,15 +16,15 @@ use super::write::{free_rest, own_child};
 use super::{KEY_INLINE_BYTES, Page, PageNo, PageRef, Root, Touch, WritePages, chain};
 use crate::{EngineError, Planted};
 
-/// A page that is less full is merged with a sibling, or shares with it.
+/// The fill level below which a page is merged or rebalanced with a sibling.
 pub(super) const FILL_MIN: usize = CAPACITY_BYTES / 4;
-/// Two pages are merged if one is no fuller then: a page that is quite full would split again at once.
+/// The maximum fill level of a merged page. A nearly full page would soon split again.
 const MERGED_MAX: usize = CAPACITY_BYTES / 4 * 3;
 
-/// The way from the root down to a page: each page with its position among its parent's children.
+/// The path from the root to a page, with each page's position among its parent's children.
 pub(super) type Path = Vec<(PageNo, usize)>;
 
-/// Deals the cells of a leaf, with one more or one other, out to two leaves or three.
+/// Splits a leaf into two or three leaves in order to insert or replace a cell.
 pub(super) fn split_leaf<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -36,7 +36,7 @@ pub(super) fn split_leaf<S: WritePages>(
     let depth = path.len() - 1;
     let no = path[depth].0;
     let old = PageRef::clone(store.page(disk, no)?);
-    // The new cell is built on a page of its own, so that all cells are slices.
+    // Build the new cell in a scratch page, so that all cells can be handled as slices.
     let mut alone = Page::new(Kind::Leaf, 0);
     let fits = alone.put_cell(0, false, cell);
     assert!(fits, "a cell of {} bytes in an empty page", cell.len());
@@ -78,7 +78,7 @@ pub(super) fn split_leaf<S: WritePages>(
     edit_parent(store, disk, path, depth, 0, separators)
 }
 
-/// Gives a page that is owned another content, in the place of the old.
+/// Replaces the contents of a writable page.
 fn replace<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -91,7 +91,7 @@ fn replace<S: WritePages>(
     Ok(())
 }
 
-/// Links the leaves that come from `old` with each other and with its siblings.
+/// Links the leaves that result from splitting `old` to each other and to the siblings of `old`.
 fn link<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -114,7 +114,7 @@ fn link<S: WritePages>(
     Ok(())
 }
 
-/// Whether no page of the level is to the right of the last page of the path.
+/// Returns whether the last page of the path is the rightmost page of its level.
 fn is_rightmost<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -128,8 +128,10 @@ fn is_rightmost<S: WritePages>(
     Ok(true)
 }
 
-/// Where to cut cells that don't fit into one page, so that each part does: once if that is possible, as evenly as can be
-/// or, at the end of the tree, as far right as can be; else on both sides of the new cell.
+/// Returns the positions at which to split `cells` so that each part fits in a page. A single split
+/// is preferred. The split is as even as possible, except at the end of the tree, where it is as
+/// far to the right as possible. If one split is not enough, the cells are split on both sides of
+/// the new cell.
 fn deal(cells: &[&[u8]], new: usize, is_end: bool) -> Vec<usize> {
     let total: usize = cells.iter().map(|cell| footprint(cell)).sum();
     let (mut left, mut best) = (0, None);
@@ -149,8 +151,8 @@ fn deal(cells: &[&[u8]], new: usize, is_end: bool) -> Vec<usize> {
     }
 }
 
-/// A cell for the parent, without its child yet: the shortest prefix of the first key of `right` that is greater than
-/// the last of `left`.
+/// Returns a separator cell for the parent, with its child not yet set. The separator's key is the
+/// shortest prefix of the right page's first key that is greater than the left page's last key.
 pub(super) fn separator<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -188,8 +190,8 @@ fn common_prefix(a: &[u8], b: &[u8]) -> usize {
     a.iter().zip(b).take_while(|(a, b)| a == b).count()
 }
 
-/// In the parent of the page at `depth` of the path: removes `removed` cells from the slot behind that page's own child
-/// position on, and puts `cells` there.
+/// Edits the parent of the page at `depth` in the path, replacing `removed` cells with `cells`. The
+/// edit starts at the slot just after the parent's pointer to that page.
 fn edit_parent<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -199,7 +201,7 @@ fn edit_parent<S: WritePages>(
     cells: Vec<Vec<u8>>,
 ) -> Result<(), EngineError> {
     let Some(parent) = depth.checked_sub(1) else {
-        // The root has split: the tree grows.
+        // The root has split, so the tree grows by one level.
         let root = store.root();
         let mut page = Page::new(Kind::Inner, root.height);
         page.set_left(path[0].0);
@@ -215,7 +217,8 @@ fn edit_parent<S: WritePages>(
     edit(store, disk, path, parent, path[depth].1, removed, cells)
 }
 
-/// In the inner page at `depth` of the path: removes `removed` cells from slot `at` on, and puts `cells` there.
+/// Replaces `removed` cells with `cells` in the inner page at `depth` in the path, starting at slot
+/// `at`.
 fn edit<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -243,7 +246,7 @@ fn edit<S: WritePages>(
     let (count, used) = (page.count(), page.used());
     if depth == 0 {
         if count == 0 {
-            // The root has one child left, which becomes the root.
+            // The root has only one remaining child, which becomes the new root.
             let (child, root) = (page.left(), store.root());
             store.set_root(Root {
                 page: child,
@@ -257,7 +260,8 @@ fn edit<S: WritePages>(
     Ok(())
 }
 
-/// As [`edit`] in a page without room: it becomes two, and the cell between them goes up.
+/// Performs an [`edit`] on a full page by splitting it in two and moving the middle cell up to the
+/// parent.
 fn split_inner<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -283,7 +287,8 @@ fn split_inner<S: WritePages>(
     edit_parent(store, disk, path, depth, 0, vec![up])
 }
 
-/// Two inner pages of the cells, and the cell between them, whose own child is the leftmost of the right page.
+/// Splits `cells` into two inner pages and the cell between them. That cell's child becomes the
+/// leftmost child of the right page.
 fn parted(leftmost: PageNo, cells: Vec<Vec<u8>>, level: u8, is_end: bool) -> (Page, Vec<u8>, Page) {
     let total: usize = cells.iter().map(|cell| footprint(cell)).sum();
     let (mut before, mut best) = (0, None);
@@ -315,7 +320,8 @@ fn parted(leftmost: PageNo, cells: Vec<Vec<u8>>, level: u8, is_end: bool) -> (Pa
     (left, up, right)
 }
 
-/// Mends a page that is not full enough: merges it with a sibling or shares with it, if that makes things better.
+/// Repairs an underfull page by merging or rebalancing it with a sibling, if that is an
+/// improvement.
 pub(super) fn mend<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -327,7 +333,7 @@ pub(super) fn mend<S: WritePages>(
     };
     let (parent, position) = (path[above].0, path[depth].1);
     let count = store.page(disk, parent)?.count();
-    // The separator between the two stands in the slot of the left one's position.
+    // The slot index of the separator between two siblings equals the left sibling's position.
     let slot = if position < count {
         position
     } else {
@@ -398,7 +404,7 @@ fn mend_leaves<S: WritePages>(
     edit(store, disk, path, above, slot, 1, vec![between])
 }
 
-/// The chain of a separator that is about to go.
+/// Frees the overflow chain of a separator that is about to be removed.
 fn drop_separator<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -422,7 +428,8 @@ fn mend_inner<S: WritePages>(
         PageRef::clone(store.page(disk, left)?),
         PageRef::clone(store.page(disk, right)?),
     );
-    // The separator comes down between them: its child is the leftmost of the right page.
+    // The separator moves down between the two pages, and takes the right page's leftmost child as
+    // its own.
     let parent = store.page(disk, path[above].0)?;
     let down = inner_cell(cell_key(parent.cell(slot)), b.left());
     let cells_of = |page: &Page| -> Vec<Vec<u8>> {

@@ -1,4 +1,5 @@
-//! Bulk load: a tree made of rows that come in order, from the leaves up, each page written once.
+//! Bulk loading, which builds a tree from sorted rows. The tree is built from the leaves up, and
+//! each page is written once.
 
 use bytes::Bytes;
 use seedbed_sim::Disk;
@@ -14,19 +15,19 @@ use super::{
 };
 use crate::{Bounds, EngineError, Planted, Row, ScanDirection, bytes_of, check_row};
 
-/// A tree in the making.
+/// A tree under construction.
 #[derive(Debug)]
 struct Builder {
-    /// Bytes of a page that are used before the next is begun.
+    /// The number of bytes to fill in each page before starting the next.
     fill_bytes: usize,
     leaf_no: PageNo,
     leaf: Page,
-    /// The inner page that is being filled on each level, the lowest first.
+    /// The inner page currently being filled at each level, lowest first.
     inner: Vec<(PageNo, Page)>,
 }
 
 impl Builder {
-    /// An empty tree, the pages of which will be `fill_percent` full.
+    /// Creates an empty tree whose pages will be filled to `fill_percent`.
     fn new<S: WritePages>(
         store: &mut S,
         disk: &mut dyn Disk,
@@ -40,7 +41,7 @@ impl Builder {
         })
     }
 
-    /// Adds a row, whose key is greater than all before it.
+    /// Adds a row whose key is greater than all previous keys.
     fn push<S: WritePages>(
         &mut self,
         store: &mut S,
@@ -82,7 +83,7 @@ impl Builder {
         Ok(())
     }
 
-    /// Adds a cell on the level above `below`, behind the child `left`.
+    /// Adds a separator cell after the child `left`, in the level above level `below`.
     fn push_separator<S: WritePages>(
         &mut self,
         store: &mut S,
@@ -104,7 +105,7 @@ impl Builder {
             page.push_cell(cell);
             return Ok(());
         }
-        // The last separator goes up, so that the next page begins with two children.
+        // Move the last separator up, so that the next page starts with two children.
         let last = page.count() - 1;
         let mut up = page.cell(last).to_vec();
         page.remove_cell(last);
@@ -119,7 +120,7 @@ impl Builder {
         self.push_separator(store, disk, below + 1, full_no, &up)
     }
 
-    /// Writes what is still open and returns the root.
+    /// Writes the unfinished pages and returns the root.
     fn finish<S: WritePages>(
         self,
         store: &mut S,
@@ -136,24 +137,24 @@ impl Builder {
     }
 }
 
-/// Pages that are written at once.
+/// The number of pages written at once.
 const RUN_PAGES: usize = 64;
 
-/// What a bulk load has made.
+/// The result of a bulk load.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Loaded {
     pub(crate) root: Root,
     pub(crate) page_count: u32,
     pub(crate) keys: u64,
-    /// Bytes of keys and values.
+    /// The total size of the keys and values, in bytes.
     pub(crate) bytes: u64,
 }
 
-/// Writes a tree of rows, whose keys ascend, to new pages at the end of a file of `page_count` pages, and syncs it.
-/// Nothing refers to the pages yet.
+/// Builds a tree from rows in ascending key order, and syncs the file. The tree is written to new
+/// pages after the file's existing `page_count` pages. Nothing refers to the new pages yet.
 ///
 /// # Errors
-/// [`EngineError::BulkLoad`] where keys do not ascend.
+/// Returns [`EngineError::BulkLoad`] if the keys are not ascending.
 pub(crate) fn load<const LINKED: bool>(
     file: &mut PageFile,
     disk: &mut dyn Disk,
@@ -169,7 +170,8 @@ pub(crate) fn load<const LINKED: bool>(
     load.finish(disk)
 }
 
-/// Writes the rows of another tree to new pages at the end of a file of `page_count` pages, as [`load`] does.
+/// Writes the rows of another tree to new pages at the end of a file of `page_count` pages, as
+/// [`load`] does.
 pub(crate) fn copy<const LINKED: bool, S: ReadPages>(
     store: &mut S,
     root: Root,
@@ -195,7 +197,7 @@ pub(crate) fn copy<const LINKED: bool, S: ReadPages>(
             at_once,
             &mut rows,
         )?;
-        // As many as take some memory, and not much.
+        // Adjust the number of rows per scan so that memory use stays moderate.
         at_once = match bytes_of(&rows) {
             0..COPIED_BYTES => (at_once * 2).min(COPIED_ROWS_MAX),
             _ => COPIED_ROWS_MIN,
@@ -209,12 +211,12 @@ pub(crate) fn copy<const LINKED: bool, S: ReadPages>(
     }
 }
 
-/// Rows that a copy reads at once.
+/// The minimum number of rows that a copy reads at once.
 const COPIED_ROWS_MIN: usize = 8;
 const COPIED_ROWS_MAX: usize = 1024;
 const COPIED_BYTES: u64 = 1 << 20;
 
-/// A bulk load under way.
+/// A bulk load in progress.
 struct Load<'a, const LINKED: bool> {
     pages: Loading<'a, LINKED>,
     builder: Builder,
@@ -272,12 +274,12 @@ impl<'a, const LINKED: bool> Load<'a, LINKED> {
     }
 }
 
-/// The pages of a tree that is being loaded: they go straight to the file.
+/// The page store for a bulk load, which writes pages directly to the file.
 struct Loading<'a, const LINKED: bool> {
     file: &'a mut PageFile,
     page_count: u32,
     lsn: u64,
-    /// Pages that are not written yet.
+    /// The pages that have not been written yet.
     pages: Vec<(PageNo, PageRef)>,
     read: Option<PageRef>,
 }

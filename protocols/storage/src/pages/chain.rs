@@ -1,4 +1,4 @@
-//! Chains of overflow pages: what is too long for a cell.
+//! Chains of overflow pages, which hold keys and values that are too long for a cell.
 
 use bytes::Bytes;
 use seedbed_sim::Disk;
@@ -8,12 +8,13 @@ use super::page::{CAPACITY_BYTES, HEADER_BYTES, Kind};
 use super::{KEY_INLINE_BYTES, Page, PageNo, ReadPages, Touch, WritePages};
 use crate::EngineError;
 
-/// How many pages so many bytes take.
+/// Returns the number of overflow pages needed for the given number of bytes.
 pub(crate) fn page_count(bytes: usize) -> usize {
     bytes.div_ceil(CAPACITY_BYTES)
 }
 
-/// The pages that hold `bytes`, each but the last pointing to the next of `pages`, which are as many.
+/// Builds the linked overflow pages that hold `bytes`. `pages` must contain one page number for
+/// each of them.
 pub(crate) fn pages<'a>(
     bytes: &'a [u8],
     pages: &'a [PageNo],
@@ -28,7 +29,8 @@ pub(crate) fn pages<'a>(
     })
 }
 
-/// Writes `bytes`, which are not empty, to new pages, and pushes their numbers to `made`. Returns the first.
+/// Writes `bytes`, which must not be empty, to a new chain. Appends the page numbers to `made`, and
+/// returns the first.
 pub(super) fn write<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -47,7 +49,7 @@ pub(super) fn write<S: WritePages>(
     Ok(numbers[0])
 }
 
-/// Pushes `bytes` bytes of the chain that begins at `first` to `out`.
+/// Appends `bytes` bytes from the chain that begins at `first` to `out`.
 pub(super) fn read<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -66,7 +68,8 @@ pub(super) fn read<S: ReadPages>(
     Ok(())
 }
 
-/// The next page of a chain, and how many bytes this one holds of the `left` that are still to come.
+/// Returns the next page of a chain, and the number of bytes stored in the current page. `left` is
+/// the number of bytes remaining in the chain.
 pub(super) fn link<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -87,7 +90,7 @@ pub(super) fn link<S: ReadPages>(
     Ok((next, count))
 }
 
-/// Frees the pages of a chain of so many bytes.
+/// Frees the pages of a chain that holds `bytes` bytes.
 pub(super) fn free<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -104,12 +107,12 @@ pub(super) fn free<S: WritePages>(
     Ok(())
 }
 
-/// Bytes of a key that stand on its chain.
+/// Returns the number of bytes of a key that are stored in its chain.
 pub(super) fn rest_bytes(rest: Reference) -> usize {
     rest.whole_bytes as usize - KEY_INLINE_BYTES
 }
 
-/// The whole of a key.
+/// Returns a complete key, including any part stored in a chain.
 pub(super) fn whole_key<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -123,7 +126,7 @@ pub(super) fn whole_key<S: ReadPages>(
     Ok(whole)
 }
 
-/// The whole of a value that is on a chain.
+/// Reads a value that is stored in a chain.
 pub(super) fn value<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,

@@ -1,4 +1,4 @@
-//! Walking a whole tree: is it what it says it is?
+//! Verification of a whole tree's structure and invariants.
 
 use std::fmt;
 
@@ -12,20 +12,21 @@ use super::read::{check_height, expect, get_slot, scan};
 use super::{PageNo, PageRef, ReadPages, Root, chain};
 use crate::{Bounds, EngineError, ScanDirection, text};
 
-/// Rows of a step of a scan that checks.
+/// The number of rows read in each step of a verification scan.
 const SCAN_STEP: usize = 512;
 
-/// Which pages of a file have been met, each at most once.
+/// The set of a file's pages that have been visited. Each page may be visited only once.
 #[derive(Debug)]
 pub(crate) struct Met(Vec<bool>);
 
 impl Met {
-    /// None of `page_count` pages yet.
+    /// Creates an empty set for a file of `page_count` pages.
     pub(crate) fn new(page_count: u32) -> Self {
         Self(vec![false; page_count as usize])
     }
 
-    /// A page is met. It must be one of the file's, and new.
+    /// Marks a page as visited. Returns an error if it is outside the file or has already been
+    /// visited.
     pub(crate) fn meet<S: ReadPages>(&mut self, store: &S, no: PageNo) -> Result<(), EngineError> {
         match self.0.get_mut(no.0 as usize) {
             None => Err(store.corrupt(no, "a reference points past the last page")),
@@ -41,7 +42,7 @@ impl Met {
         self.0[no.0 as usize]
     }
 
-    /// The first page that was not met.
+    /// Returns the first page that has not been visited.
     pub(crate) fn missing(&self) -> Option<PageNo> {
         let index = self.0.iter().position(|met| !met)?;
         Some(PageNo(index as u32))
@@ -53,21 +54,22 @@ impl Met {
     }
 }
 
-/// What a tree is made of.
+/// Statistics on a tree's structure.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Census {
     pub(crate) keys: u64,
-    /// Bytes of keys and values.
+    /// The total size of the keys and values, in bytes.
     pub(crate) bytes: u64,
     pub(crate) leaves: u64,
     pub(crate) inner: u64,
     pub(crate) overflow: u64,
-    /// Bytes that cells take in leaves and in inner pages.
+    /// The number of bytes used by cells in leaves. `inner_bytes` is the equivalent for inner
+    /// pages.
     pub(crate) leaf_bytes: u64,
     pub(crate) inner_bytes: u64,
 }
 
-/// For people.
+/// Formats the statistics as a human-readable line.
 impl fmt::Display for Census {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(
@@ -83,12 +85,12 @@ impl fmt::Display for Census {
 }
 
 impl Census {
-    /// How full leaves are, in per mille.
+    /// Returns how full the leaves are, in thousandths.
     pub(crate) fn leaf_fill(&self) -> u64 {
         fill(self.leaf_bytes, self.leaves)
     }
 
-    /// How full inner pages are, in per mille.
+    /// Returns how full the inner pages are, in thousandths.
     pub(crate) fn inner_fill(&self) -> u64 {
         fill(self.inner_bytes, self.inner)
     }
@@ -100,7 +102,8 @@ fn fill(bytes: u64, pages: u64) -> u64 {
         .unwrap_or(0)
 }
 
-/// Walks the tree and checks every invariant of the [chapter](super). Meets its pages.
+/// Walks the tree, marks its pages as visited, and checks every invariant listed in the [parent
+/// module](super).
 pub(crate) fn check<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -132,13 +135,14 @@ struct Walk<'a, S> {
     root: Root,
     met: &'a mut Met,
     census: Census,
-    /// The leaf before, and which it says is the next.
+    /// The previously visited leaf. `next_leaf` is the right sibling that this leaf links to.
     last_leaf: PageNo,
     next_leaf: Option<PageNo>,
 }
 
 impl<S: ReadPages> Walk<'_, S> {
-    /// Checks the page and all below it, whose keys must be at least `low` and below `high`.
+    /// Checks a page and all its descendants, whose keys must be at least `low` and less than
+    /// `high`.
     fn subtree(
         &mut self,
         no: PageNo,
@@ -215,7 +219,7 @@ impl<S: ReadPages> Walk<'_, S> {
         Ok(())
     }
 
-    /// Meets the pages of a chain of so many bytes.
+    /// Visits the pages of a chain that holds `bytes` bytes.
     fn chain(&mut self, first: PageNo, bytes: usize) -> Result<(), EngineError> {
         let (mut no, mut left) = (first, bytes);
         while left > 0 {
@@ -234,7 +238,7 @@ impl<S: ReadPages> Walk<'_, S> {
     }
 }
 
-/// One line on a page, for people.
+/// Returns a one-line, human-readable description of a page.
 pub(crate) fn describe(page: &Page) -> String {
     match page.kind() {
         Some(Kind::Leaf) => format!(
@@ -268,7 +272,8 @@ pub(crate) fn describe(page: &Page) -> String {
     }
 }
 
-/// Checks the page in the file, unless the pool has a newer one.
+/// Verifies a page in the file and compares it with the pool's copy, unless the pool has a newer
+/// version.
 pub(crate) fn same_in_file(
     pool: &Pool,
     file: &mut PageFile,
@@ -286,7 +291,7 @@ pub(crate) fn same_in_file(
     Ok(())
 }
 
-/// Whether two pages are the same but for checksums and holes.
+/// Returns whether two pages are equal, ignoring their checksums and unused space.
 fn same(a: &Page, b: &Page) -> bool {
     let (lower, upper) = a.parts();
     (lower, upper) == b.parts()
@@ -294,7 +299,7 @@ fn same(a: &Page, b: &Page) -> bool {
         && a.bytes()[upper..] == b.bytes()[upper..]
 }
 
-/// Scans both ways must come by every key.
+/// Checks that forward and backward scans both visit every key.
 pub(crate) fn count_by_scan<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -327,7 +332,7 @@ pub(crate) fn count_by_scan<S: ReadPages>(
     Ok(())
 }
 
-/// The cells of a page as text.
+/// Dumps the cells of a page as text.
 pub(crate) fn dump_page(page: &Page, line: &mut dyn FnMut(&str)) {
     match page.kind() {
         Some(Kind::Leaf) => {

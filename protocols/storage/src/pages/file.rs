@@ -1,4 +1,4 @@
-//! The file of pages: reading one with every check, and writing them.
+//! The page file, which supports validated reads and writes of pages.
 
 use std::sync::Arc;
 
@@ -7,10 +7,10 @@ use seedbed_sim::{Disk, DiskError, FileHandle, OpenMode};
 use super::{PAGE_BYTES, Page, PageNo, PageRef};
 use crate::{EngineError, Planted};
 
-/// Pages that stand side by side are written together, so many at most.
+/// The maximum number of adjacent pages that are written together.
 const RUN_PAGES_MAX: usize = 32;
 
-/// An open file of pages.
+/// An open page file.
 #[derive(Clone, Debug)]
 pub(crate) struct PageFile {
     name: Arc<str>,
@@ -31,7 +31,8 @@ impl PageFile {
         }
     }
 
-    /// Makes a file. One of this name is an attempt that did not come to an end, and is removed.
+    /// Creates a page file. Any existing file with this name is left over from an interrupted
+    /// attempt and is removed.
     pub(crate) fn create(
         disk: &mut dyn Disk,
         name: &str,
@@ -45,13 +46,13 @@ impl PageFile {
         Ok(Self::new(name, file, planted))
     }
 
-    /// It has another name now.
+    /// Records that the file has been renamed to `name`.
     pub(crate) fn renamed(mut self, name: &str) -> Self {
         self.name = name.into();
         self
     }
 
-    /// Writes the first bytes of a file.
+    /// Appends raw bytes. This is used to write the start of a new file.
     pub(crate) fn append_raw(
         &mut self,
         disk: &mut dyn Disk,
@@ -74,7 +75,7 @@ impl PageFile {
         }
     }
 
-    /// Reads a page and checks it.
+    /// Reads and validates a page.
     pub(crate) fn read(&mut self, disk: &mut dyn Disk, no: PageNo) -> Result<PageRef, EngineError> {
         let mut page = PageRef::new(Page::zeroed());
         let bytes = PageRef::make_mut(&mut page).bytes_mut();
@@ -88,7 +89,8 @@ impl PageFile {
         Ok(page)
     }
 
-    /// Reads the bytes of a page as they are; fewer at the end of the file.
+    /// Reads a page's bytes without validating them. The result is shorter if the file ends within
+    /// the page.
     pub(crate) fn read_raw(
         &mut self,
         disk: &mut dyn Disk,
@@ -100,7 +102,7 @@ impl PageFile {
         Ok(bytes)
     }
 
-    /// Writes bytes that are not a page of a tree in the place of one.
+    /// Writes raw bytes, rather than a tree page, at the position of page `no`.
     pub(crate) fn write_raw(
         &mut self,
         disk: &mut dyn Disk,
@@ -112,7 +114,8 @@ impl PageFile {
         Ok(())
     }
 
-    /// Writes pages, which stand in the order of their numbers, and hands each to `written` once it is.
+    /// Writes pages, which must be sorted by number, and calls `written` for each page once it has
+    /// been written.
     pub(crate) fn write<'a>(
         &mut self,
         disk: &mut dyn Disk,
@@ -153,7 +156,8 @@ impl PageFile {
         Ok(())
     }
 
-    /// A file in the making could not be written. It takes space until it is gone; if it can't be removed, the next one replaces it.
+    /// Removes a new file that could not be written, to free its space. If the removal fails, the
+    /// next attempt replaces the file.
     pub(crate) fn given_up(&self, disk: &mut dyn Disk, error: EngineError) -> EngineError {
         if error == EngineError::Disk(DiskError::Killed) {
             return error;
@@ -169,7 +173,7 @@ impl PageFile {
         disk.sync(self.file)
     }
 
-    /// The handle, for what is not about pages.
+    /// Returns the file handle, for operations that do not involve pages.
     pub(crate) fn handle(&self) -> FileHandle {
         self.file
     }

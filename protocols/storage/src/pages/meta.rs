@@ -1,13 +1,14 @@
-//! The two meta pages that a file of pages begins with: where everything else is found.
+//! The two meta pages at the start of a page file, which are the entry point to everything else in
+//! the file.
 //!
 //! ```text
-//!   0..16     magic, version and checksum, as every framed file has them: an unknown version is refused by its name
+//!   0..16     magic, version and checksum, as in every framed file, so an unknown version is identified and rejected
 //!   16..20    CRC of the slot (u32, not stored), bytes 0..16 and bytes 20..4096
-//!   24..32    number: the greater one holds
-//!   32..      the engine's own
+//!   24..32    number: the page with the greater number is current
+//!   32..      engine-specific data
 //! ```
 //!
-//! They are written by turns, so that one of them is whole whenever the power goes.
+//! The two pages are written alternately, so one of them is always intact after a power failure.
 
 use seedbed_sim::Disk;
 
@@ -16,17 +17,17 @@ use super::{PAGE_BYTES, PageNo};
 use crate::EngineError;
 use crate::frame::{FILE_HEADER_BYTES, FileKind, check_file_header, file_header};
 
-/// Pages of a file before the first of the tree.
+/// The number of meta pages, which precede the tree's pages in the file.
 pub(crate) const META_PAGES: u32 = 2;
-/// Bytes of a meta page before the engine's own.
+/// The offset of the engine-specific data in a meta page.
 const OWN: usize = 32;
 
-/// The slot where the meta page with this number goes.
+/// Returns the slot for the meta page with the given number.
 fn slot_of(number: u64) -> PageNo {
     PageNo((number % u64::from(META_PAGES)) as u32)
 }
 
-/// The meta page with this number.
+/// Encodes the meta page with the given number.
 pub(crate) fn encode(kind: &FileKind, number: u64, own: &[u8]) -> [u8; PAGE_BYTES] {
     let mut bytes = [0; PAGE_BYTES];
     bytes[..FILE_HEADER_BYTES as usize].copy_from_slice(&file_header(kind));
@@ -45,7 +46,7 @@ fn crc(bytes: &[u8], slot: PageNo) -> u32 {
     hasher.finalize()
 }
 
-/// Writes the meta page with this number. It is not durable yet.
+/// Writes the meta page with the given number, without syncing it.
 pub(crate) fn write(
     disk: &mut dyn Disk,
     file: &mut PageFile,
@@ -56,7 +57,7 @@ pub(crate) fn write(
     file.write_raw(disk, slot_of(number), &encode(kind, number, own))
 }
 
-/// The number and content of a slot.
+/// Reads the meta page in a slot, and returns its number and contents.
 fn read_slot(
     disk: &mut dyn Disk,
     file: &mut PageFile,
@@ -76,10 +77,11 @@ fn read_slot(
     Ok((number, bytes[OWN..].to_vec()))
 }
 
-/// The meta page that holds: the one with the greater number of those that are whole.
+/// Reads the current meta page, which is the intact one with the greater number.
 ///
 /// # Errors
-/// [`EngineError::Format`] for a file of another kind or version; [`EngineError::Corrupt`] if neither is whole.
+/// Returns [`EngineError::Format`] if the file is of another kind or version, or
+/// [`EngineError::Corrupt`] if neither meta page is intact.
 pub(crate) fn read(
     disk: &mut dyn Disk,
     file: &mut PageFile,
@@ -100,7 +102,8 @@ pub(crate) fn read(
     }
 }
 
-/// The newest meta page that is whole, and whether a newer one is damaged; `None`: none is whole.
+/// Returns the newest intact meta page, with a flag that indicates whether a newer meta page is
+/// damaged. Returns `None` if neither page is intact.
 pub(crate) fn newest_whole(
     disk: &mut dyn Disk,
     file: &mut PageFile,
@@ -119,7 +122,8 @@ pub(crate) fn newest_whole(
     let Some((number, own)) = newest else {
         return Ok(None);
     };
-    // Its number may be damaged itself. Then nobody knows, and it counts as newer.
+    // The damaged page's number may itself be corrupt. Its age is then unknown, so it is assumed to
+    // be newer.
     let is_older = match damaged {
         None => true,
         Some(slot) => {
@@ -131,7 +135,7 @@ pub(crate) fn newest_whole(
     Ok(Some((number, own, !is_older)))
 }
 
-/// Whether the meta page before the one with this number is whole.
+/// Returns whether the meta page that precedes `number` is intact.
 pub(crate) fn is_whole_before(
     disk: &mut dyn Disk,
     file: &mut PageFile,
@@ -148,7 +152,8 @@ pub(crate) fn is_whole_before(
     }
 }
 
-/// Checks that the newest is the one with this number, and that the other is whole too, unless a crash has torn it.
+/// Checks that the newest meta page has the given number, and that the other is also intact unless
+/// a crash has torn it.
 pub(crate) fn verify(
     disk: &mut dyn Disk,
     file: &mut PageFile,

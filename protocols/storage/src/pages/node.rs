@@ -1,6 +1,7 @@
-//! Slotted pages: cells of variable size, found by slots that stand in key order.
+//! Slotted pages, which hold variable-size cells that are located through slots sorted by key.
 //!
-//! All of this works on the bytes of one page and needs no other, so that redo can do it again from a log record.
+//! Every operation here uses only the bytes of a single page, so that it can be redone from a log
+//! record.
 
 use std::cmp::Ordering;
 
@@ -15,36 +16,36 @@ const ELSEWHERE: u16 = 0xffff;
 const SLOT_BYTES: usize = 2;
 const REFERENCE_BYTES: usize = 8;
 
-/// Bytes of a cell of a leaf besides its key and value.
+/// The size of a leaf cell in bytes, excluding its key and value.
 pub(crate) const LEAF_CELL_OVERHEAD: usize = 4;
 const INNER_CELL_OVERHEAD: usize = 6;
 
-/// Bytes that stand on a chain of overflow pages.
+/// A reference to data that is stored in a chain of overflow pages.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct Reference {
-    /// Bytes of the whole key or value.
+    /// The length of the complete key or value, in bytes.
     pub(crate) whole_bytes: u32,
     /// The first page of the chain.
     pub(crate) first: PageNo,
 }
 
-/// A value as it stands in a cell.
+/// A value as stored in a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum CellValue<'a> {
     Inline(&'a [u8]),
-    /// The whole of it is on a chain.
+    /// The entire value is stored in a chain.
     Chained(Reference),
 }
 
-/// A key as it stands in a cell.
+/// A key as stored in a cell.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct CellKey<'a> {
     pub(crate) inline: &'a [u8],
-    /// Where it goes on, if it does.
+    /// The chain that holds the rest of the key, if any.
     pub(crate) rest: Option<Reference>,
 }
 
-/// A row as it stands in a leaf.
+/// A row as stored in a leaf.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct LeafCell<'a> {
     pub(crate) key: CellKey<'a>,
@@ -52,7 +53,7 @@ pub(crate) struct LeafCell<'a> {
 }
 
 impl LeafCell<'_> {
-    /// Bytes it takes, its slot not counted.
+    /// Returns the cell's size in bytes, excluding its slot.
     pub(crate) fn len(&self) -> usize {
         let value = match self.value {
             CellValue::Inline(bytes) => bytes.len(),
@@ -62,7 +63,7 @@ impl LeafCell<'_> {
         LEAF_CELL_OVERHEAD + self.key.inline.len() + rest + value
     }
 
-    /// Writes it to `out`, which is as long as it.
+    /// Writes the cell to `out`, which must have exactly the cell's size.
     fn write(&self, out: &mut [u8]) {
         put_u16(out, 0, key_mark(self.key));
         let at = put_key(out, LEAF_CELL_OVERHEAD, self.key);
@@ -79,7 +80,7 @@ impl LeafCell<'_> {
     }
 }
 
-/// Whether a row may stand in its leaf with its whole value.
+/// Returns whether a row is small enough for its value to be stored in the leaf.
 pub(crate) fn is_inline(key_bytes: usize, value_bytes: usize) -> bool {
     let rest = if key_bytes > KEY_INLINE_BYTES {
         REFERENCE_BYTES
@@ -89,7 +90,7 @@ pub(crate) fn is_inline(key_bytes: usize, value_bytes: usize) -> bool {
     LEAF_CELL_OVERHEAD + key_bytes.min(KEY_INLINE_BYTES) + rest + value_bytes <= CELL_BYTES_MAX
 }
 
-/// The cell of an inner page, as bytes of their own.
+/// Encodes a cell for an inner page.
 pub(crate) fn inner_cell(key: CellKey<'_>, child: PageNo) -> Vec<u8> {
     let rest = key.rest.map_or(0, |_| REFERENCE_BYTES);
     let mut cell = vec![0; INNER_CELL_OVERHEAD + key.inline.len() + rest];
@@ -99,19 +100,19 @@ pub(crate) fn inner_cell(key: CellKey<'_>, child: PageNo) -> Vec<u8> {
     cell
 }
 
-/// The child of a cell of an inner page.
+/// Returns the child of an inner page's cell.
 pub(crate) fn cell_child(cell: &[u8]) -> PageNo {
     PageNo(u32::from_le_bytes(
         cell[2..6].try_into().expect("four bytes"),
     ))
 }
 
-/// Gives a cell of an inner page another child.
+/// Sets the child of an inner page's cell.
 pub(crate) fn set_cell_child(cell: &mut [u8], child: PageNo) {
     cell[2..6].copy_from_slice(&child.0.to_le_bytes());
 }
 
-/// The key of a cell of an inner page.
+/// Returns the key of an inner page's cell.
 pub(crate) fn cell_key(cell: &[u8]) -> CellKey<'_> {
     key_in(cell, INNER_CELL_OVERHEAD)
 }
@@ -131,7 +132,7 @@ impl Page {
         self.kind() == Some(Kind::Leaf)
     }
 
-    /// Bytes of the cell before its key.
+    /// Returns the number of bytes that precede the key in this page's cells.
     #[inline]
     fn cell_overhead(&self) -> usize {
         if self.is_leaf() {
@@ -141,20 +142,20 @@ impl Page {
         }
     }
 
-    /// The bytes of a cell.
+    /// Returns the bytes of a cell.
     #[inline]
     pub(crate) fn cell(&self, index: usize) -> &[u8] {
         let from = &self.0[self.slot(index)..];
         &from[..cell_len(from, self.is_leaf())]
     }
 
-    /// The key of a cell.
+    /// Returns the key of a cell.
     #[inline]
     pub(crate) fn key(&self, index: usize) -> CellKey<'_> {
         key_in(&self.0[self.slot(index)..], self.cell_overhead())
     }
 
-    /// The value of a cell of a leaf.
+    /// Returns the value of a leaf's cell.
     #[inline]
     pub(crate) fn value(&self, index: usize) -> CellValue<'_> {
         let cell = &self.0[self.slot(index)..];
@@ -166,7 +167,8 @@ impl Page {
         }
     }
 
-    /// Where in the page the key and the value of a cell of a leaf stand, if both stand there whole.
+    /// Returns the byte ranges of a leaf cell's key and value, if both are stored entirely in the
+    /// page.
     #[inline]
     pub(crate) fn inline_row(
         &self,
@@ -182,7 +184,8 @@ impl Page {
         Some((key, value))
     }
 
-    /// The child of an inner page at a position: 0 is the leftmost, i + 1 the one of cell i.
+    /// Returns an inner page's child at `position`. Position 0 is the leftmost child, and position
+    /// i + 1 is the child of cell i.
     #[inline]
     pub(crate) fn child(&self, position: usize) -> PageNo {
         match position.checked_sub(1) {
@@ -191,7 +194,7 @@ impl Page {
         }
     }
 
-    /// Puts another page in the place of the child at a position.
+    /// Replaces the child at `position`.
     pub(crate) fn set_child(&mut self, position: usize, child: PageNo) {
         match position.checked_sub(1) {
             None => self.set_left(child),
@@ -202,12 +205,12 @@ impl Page {
         }
     }
 
-    /// Bytes that cells and slots take.
+    /// Returns the number of bytes used by cells and slots.
     pub(crate) fn used(&self) -> usize {
         CAPACITY_BYTES - self.free_bytes()
     }
 
-    /// Bytes that cells and slots could still take.
+    /// Returns the number of bytes still available for cells and slots.
     pub(crate) fn free_bytes(&self) -> usize {
         self.hole_bytes() + self.dead()
     }
@@ -216,7 +219,8 @@ impl Page {
         self.upper() - (HEADER_BYTES + SLOT_BYTES * self.count())
     }
 
-    /// The slot of the cell with the key `probe`, or where it would be. `None`: a chain must be read to tell.
+    /// Returns the slot of the key `probe`, or the slot at which it would be inserted. Returns
+    /// `None` if the answer depends on part of a key that is stored in an overflow chain.
     #[inline]
     pub(crate) fn search(&self, probe: &[u8]) -> Option<Result<usize, usize>> {
         let overhead = self.cell_overhead();
@@ -240,8 +244,8 @@ impl Page {
         Some(Err(low))
     }
 
-    /// As [`search`](Self::search), where `compare` orders what follows the inline part of a key after what follows that
-    /// many bytes of the probe.
+    /// Searches like [`search`](Self::search), but calls `compare` to compare the chained part of a
+    /// key with the corresponding part of the probe.
     pub(crate) fn search_with<E>(
         &self,
         probe: &[u8],
@@ -267,7 +271,8 @@ impl Page {
         Ok(Err(low))
     }
 
-    /// Whether a cell of `len` bytes has room, if one of `replaced` bytes goes.
+    /// Returns whether a cell of `len` bytes fits, optionally in place of a cell of `replaced`
+    /// bytes.
     pub(crate) fn has_room(&self, len: usize, replaced: Option<usize>) -> bool {
         match replaced {
             None => len + SLOT_BYTES <= self.free_bytes(),
@@ -275,8 +280,8 @@ impl Page {
         }
     }
 
-    /// Sets a cell of a leaf: in the place of the one at `index`, or before it. Returns whether there was room; without,
-    /// nothing is changed.
+    /// Sets a leaf's cell, either replacing the cell at `index` or inserting before it. Returns
+    /// `false` and changes nothing if there is no room.
     pub(crate) fn put_cell(&mut self, index: usize, replaces: bool, cell: &LeafCell<'_>) -> bool {
         let len = cell.len();
         let replaced = replaces.then(|| self.cell(index).len());
@@ -293,7 +298,7 @@ impl Page {
         true
     }
 
-    /// As [`put_cell`](Self::put_cell) without replacing, with the bytes of a cell.
+    /// Inserts an already encoded cell, like [`put_cell`](Self::put_cell) without replacement.
     pub(crate) fn insert_cell(&mut self, index: usize, cell: &[u8]) -> bool {
         if !self.has_room(cell.len(), None) {
             return false;
@@ -303,13 +308,14 @@ impl Page {
         true
     }
 
-    /// Adds a cell behind the last one. There is room.
+    /// Appends a cell after the last one. The page must have room for it.
     pub(crate) fn push_cell(&mut self, cell: &[u8]) {
         let pushed = self.insert_cell(self.count(), cell);
         assert!(pushed, "a cell of {} bytes has no room", cell.len());
     }
 
-    /// Gives a slot to a cell of `len` bytes, for which there is room, and returns where it is to be written.
+    /// Allocates a slot and space for a cell of `len` bytes, and returns the offset at which to
+    /// write it. The page must have room.
     fn make_cell(&mut self, index: usize, replaced: Option<usize>, len: usize) -> usize {
         if let Some(bytes) = replaced {
             self.drop_cell(index, bytes);
@@ -331,7 +337,7 @@ impl Page {
         at
     }
 
-    /// The bytes of the cell at `index` belong to nobody any more; its slot stays.
+    /// Frees the bytes of the cell at `index`, but keeps its slot.
     fn drop_cell(&mut self, index: usize, bytes: usize) {
         let at = self.slot(index);
         if at == self.upper() {
@@ -351,7 +357,8 @@ impl Page {
         self.set_count(count - 1);
     }
 
-    /// Moves the cells together, so that all that is free is in the hole. The cell at `without` was dropped.
+    /// Defragments the cells so that all free space is contiguous. The cell at `without` has been
+    /// dropped and is skipped.
     fn compact(&mut self, without: Option<usize>) {
         let old = self.clone();
         let mut upper = PAGE_BYTES;
@@ -369,12 +376,13 @@ impl Page {
     }
 }
 
-/// The bytes that a cell takes of a page, its slot counted.
+/// Returns the space that a cell occupies in a page, including its slot.
 pub(crate) fn footprint(cell: &[u8]) -> usize {
     cell.len() + SLOT_BYTES
 }
 
-/// Orders a key that goes on after its inline part against a probe; `None`: what follows must decide.
+/// Compares the inline part of a chained key with a probe, or returns `None` if the result depends
+/// on the rest of the key.
 fn compare_inline(inline: &[u8], probe: &[u8]) -> Option<Ordering> {
     let begin = &probe[..probe.len().min(inline.len())];
     match inline.cmp(begin) {
@@ -422,7 +430,7 @@ pub(super) fn check(page: &Page) -> Result<(), String> {
     Ok(())
 }
 
-/// The length of the cell that `from` begins with, if there is one within bounds.
+/// Returns the length of the cell at the start of `from`, or `None` if it is out of bounds.
 fn checked_cell_len(from: &[u8], is_leaf: bool) -> Option<usize> {
     let overhead = if is_leaf {
         LEAF_CELL_OVERHEAD
@@ -487,7 +495,7 @@ fn key_mark(key: CellKey<'_>) -> u16 {
     key.inline.len() as u16 | goes_on
 }
 
-/// Writes the key at `at` and returns where it ends.
+/// Writes the key at offset `at`, and returns the offset of its end.
 fn put_key(out: &mut [u8], at: usize, key: CellKey<'_>) -> usize {
     let end = at + key.inline.len();
     out[at..end].copy_from_slice(key.inline);

@@ -1,4 +1,4 @@
-//! The bytes of one page: its header, and the checksum over it.
+//! A single page, with its header and checksum.
 
 use std::fmt;
 use std::sync::Arc;
@@ -6,9 +6,9 @@ use std::sync::Arc;
 use super::{PAGE_BYTES, PageNo, node};
 use crate::Planted;
 
-/// Bytes of a page's header.
+/// The size of a page's header, in bytes.
 pub(crate) const HEADER_BYTES: usize = 32;
-/// Bytes of a page behind its header.
+/// The number of bytes in a page after its header.
 pub(crate) const CAPACITY_BYTES: usize = PAGE_BYTES - HEADER_BYTES;
 
 const MAGIC: u16 = 0x5bed;
@@ -22,10 +22,10 @@ const LEVEL: usize = 22;
 const LEFT: usize = 24;
 const RIGHT: usize = 28;
 
-/// A page that forks, snapshots and rows share as long as nobody changes it.
+/// A page that is shared by forks, snapshots and rows until it is modified.
 pub(crate) type PageRef = Arc<Page>;
 
-/// What a page is for.
+/// The type of a page.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Kind {
     Leaf = 1,
@@ -34,7 +34,7 @@ pub(crate) enum Kind {
     Free = 4,
 }
 
-/// One page. See the [chapter](super) for its bytes.
+/// A single page. See the [parent module](super) for its format.
 #[derive(Clone)]
 pub(crate) struct Page(pub(super) [u8; PAGE_BYTES]);
 
@@ -51,7 +51,7 @@ impl AsRef<[u8]> for Page {
 }
 
 impl Page {
-    /// An empty page.
+    /// Creates an empty page.
     pub(crate) fn new(kind: Kind, level: u8) -> Self {
         let mut page = Self([0; PAGE_BYTES]);
         page.put_u16(4, MAGIC);
@@ -62,7 +62,7 @@ impl Page {
         page
     }
 
-    /// Zeros, to be filled from a disk.
+    /// Creates a page of zeros, to be filled from the disk.
     pub(crate) fn zeroed() -> Self {
         Self([0; PAGE_BYTES])
     }
@@ -75,7 +75,7 @@ impl Page {
         &self.0
     }
 
-    /// What it is for, if it says so.
+    /// Returns the page's type, or `None` if the type byte is invalid.
     #[inline]
     pub(crate) fn kind(&self) -> Option<Kind> {
         match self.0[6] {
@@ -95,7 +95,8 @@ impl Page {
         self.0[LSN..LSN + 8].copy_from_slice(&lsn.to_le_bytes());
     }
 
-    /// Slots of a slotted page; bytes of an overflow page; entries of a free list.
+    /// Returns a count that depends on the page type: slots for a slotted page, bytes for an
+    /// overflow page, or entries for a free-list page.
     #[inline]
     pub(crate) fn count(&self) -> usize {
         usize::from(self.u16_at(COUNT))
@@ -105,7 +106,7 @@ impl Page {
         self.put_u16(COUNT, count as u16);
     }
 
-    /// Where the heap begins.
+    /// Returns the offset at which the heap begins.
     #[inline]
     pub(super) fn upper(&self) -> usize {
         usize::from(self.u16_at(UPPER))
@@ -115,7 +116,7 @@ impl Page {
         self.put_u16(UPPER, upper as u16);
     }
 
-    /// Bytes of the heap that no slot refers to.
+    /// Returns the number of heap bytes that no slot refers to.
     pub(super) fn dead(&self) -> usize {
         usize::from(self.u16_at(DEAD))
     }
@@ -128,7 +129,8 @@ impl Page {
         self.0[LEVEL]
     }
 
-    /// The left sibling of a leaf; the leftmost child of an inner page; the next page of a chain or a list.
+    /// Returns the left sibling of a leaf, the leftmost child of an inner page, or the next page of
+    /// a chain or list.
     #[inline]
     pub(crate) fn left(&self) -> PageNo {
         PageNo(self.u32_at(LEFT))
@@ -138,7 +140,7 @@ impl Page {
         self.put_u32(LEFT, no.0);
     }
 
-    /// The right sibling of a leaf.
+    /// Returns the right sibling of a leaf.
     pub(crate) fn right(&self) -> PageNo {
         PageNo(self.u32_at(RIGHT))
     }
@@ -147,7 +149,7 @@ impl Page {
         self.put_u32(RIGHT, no.0);
     }
 
-    /// Puts the checksum into its place, for writing the page at `no`.
+    /// Computes and stores the checksum for writing the page at position `no`.
     pub(crate) fn seal(&mut self, no: PageNo) {
         let crc = self.crc(no);
         self.put_u32(0, crc);
@@ -160,7 +162,8 @@ impl Page {
         hasher.finalize()
     }
 
-    /// Checks all that a page must be, whatever tree it is in; says what is wrong.
+    /// Checks the invariants that every page must satisfy in any tree. An error describes the
+    /// violation.
     pub(crate) fn check(&self, no: PageNo, planted: Planted) -> Result<(), String> {
         if self.u32_at(0) != self.crc(no) && planted != Planted::IgnoresChecksums {
             return Err("the page fails its checksum".to_owned());
@@ -183,7 +186,8 @@ impl Page {
         }
     }
 
-    /// The two parts of a page that mean something: what is between them is a hole.
+    /// Returns the start and end of the page's hole, which is the unused range between its two used
+    /// parts.
     pub(crate) fn parts(&self) -> (usize, usize) {
         match self.kind() {
             Some(Kind::Leaf | Kind::Inner) => (HEADER_BYTES + 2 * self.count(), self.upper()),

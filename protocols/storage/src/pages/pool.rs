@@ -1,22 +1,25 @@
-//! The buffer pool: pages in memory, no more than a bound.
+//! The buffer pool, which keeps a bounded number of pages in memory.
 //!
-//! A page that is looked up is *referenced*; who needs a frame turns the hand of a clock over the frames, takes the mark
-//! from those that have it and the first frame that has none (CLOCK: Corbató, *A Paging Experiment with the Multics
-//! System*, 1968). A *pinned* page stays: those that the running batch has changed are pinned until it has ended. So the
-//! bound may be passed for the length of one batch, by as many pages as it changes, and where a full disk takes no page.
+//! The pool uses the CLOCK algorithm (Corbató, *A Paging Experiment with the Multics System*,
+//! 1968). A lookup marks its page as *referenced*. To free a frame, a clock hand sweeps over the
+//! frames, clears their marks, and evicts the first unmarked frame. *Pinned* pages are never
+//! evicted, and the pages changed by a batch stay pinned until the batch ends. The pool can
+//! therefore exceed its limit by the pages of one batch, or when a full disk accepts no pages.
 //!
-//! A dirty page is judged like any other. Where the hand comes to one that must go, it and those behind it that nobody has
-//! looked at either are written together, and then the hand takes one after the other. A hand that passed dirty pages over
-//! in search of a clean one would turn all the way round for each page, in a tree where every page has been changed.
+//! Dirty pages are evicted by the same rule as clean ones. When the hand selects a dirty page for
+//! eviction, that page is written together with the unreferenced dirty pages that follow it, and
+//! the hand then evicts them in turn. Skipping dirty pages in search of a clean one would cost a
+//! full sweep per eviction if every page had been changed.
 
 use super::table::PageTable;
 use super::{PageNo, PageRef};
 
-/// Dirty pages that are written at once.
+/// The maximum number of dirty pages written at once.
 pub(crate) const WRITE_BACK_PAGES: usize = 64;
-/// How far behind the hand the pages stand that are written with the one that must go.
+/// The number of frames ahead of the clock hand that are searched for dirty pages to write together
+/// with the evicted page.
 const WRITE_BACK_FRAMES: usize = 4 * WRITE_BACK_PAGES;
-/// How many pages of an operation are remembered, for people.
+/// The maximum number of page accesses per operation that are recorded for display.
 const TRAIL_MAX: usize = 16;
 
 /// A page in memory.
@@ -24,43 +27,45 @@ const TRAIL_MAX: usize = 16;
 pub(crate) struct Frame {
     pub(crate) no: PageNo,
     pub(crate) page: PageRef,
-    /// Whether the file has something else.
+    /// Whether the page differs from its copy in the file.
     dirty: bool,
-    /// 0: not pinned; else the place in the batch's list of pages, + 1.
+    /// Zero if the page is not pinned. Otherwise, the page's index in the batch's list of pages,
+    /// plus one.
     pub(crate) pin: u32,
     referenced: bool,
 }
 
 impl Frame {
-    /// Whether the file has something else.
+    /// Returns whether the page differs from its copy in the file.
     pub(crate) fn is_dirty(&self) -> bool {
         self.dirty
     }
 }
 
-/// Whether there is room for one more page.
+/// The result of trying to make room for one more page.
 #[derive(Debug)]
 pub(crate) enum Room {
-    /// There is.
+    /// The pool has room.
     Made,
-    /// There will be when these pages have been written, which stand in the order of their numbers.
+    /// The pool will have room once these pages, which are sorted by number, have been written.
     AfterWriting(Vec<(PageNo, PageRef)>),
-    /// None can be made: all pages are pinned.
+    /// No room can be made because all pages are pinned.
     Not,
 }
 
-/// See the [module](self).
+/// A buffer pool. See the [module](self) documentation.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Pool {
     frames: Vec<Frame>,
     table: PageTable,
     hand: usize,
-    /// The pages that have become dirty, some of which may have been written since, or stand here twice.
+    /// The pages that have become dirty. The list may contain duplicates and pages that have since
+    /// been written.
     made_dirty: Vec<PageNo>,
-    /// Lookups that found their page, and those that did not.
+    /// The number of lookups that found their page in memory. `misses` counts those that did not.
     pub(crate) hits: u64,
     pub(crate) misses: u64,
-    /// The pages that the last operation looked at, the first of them.
+    /// The first few pages that the last operation accessed.
     pub(crate) trail: Vec<PageNo>,
 }
 
@@ -69,7 +74,7 @@ impl Pool {
         self.frames.len()
     }
 
-    /// The frame of a page, if it is in memory.
+    /// Returns the index of a page's frame, if the page is in memory.
     #[inline]
     pub(crate) fn find(&mut self, no: PageNo) -> Option<usize> {
         let index = self.table.get(no.0)?;
@@ -77,7 +82,8 @@ impl Pool {
         Some(index)
     }
 
-    /// The frame of a page that an operation wants to see, if it is in memory. Is counted, and remembered.
+    /// Returns the index of a page's frame, if the page is in memory. Also records the access in
+    /// the statistics and in `trail`.
     #[inline]
     pub(crate) fn look_up(&mut self, no: PageNo) -> Option<usize> {
         if self.trail.len() < TRAIL_MAX && self.trail.last() != Some(&no) {
@@ -91,7 +97,7 @@ impl Pool {
         found
     }
 
-    /// The frame of a page, if it is in memory, without counting as a look at it.
+    /// Returns a page's frame, if the page is in memory, without marking it as referenced.
     pub(crate) fn peek(&self, no: PageNo) -> Option<&Frame> {
         self.table.get(no.0).map(|index| &self.frames[index])
     }
@@ -106,7 +112,8 @@ impl Pool {
         &mut self.frames[index]
     }
 
-    /// Takes in a page that is not in memory; the caller has made room. Returns its frame.
+    /// Adds a page that is not yet in memory, and returns the index of its frame. The caller must
+    /// have made room.
     pub(crate) fn insert(&mut self, no: PageNo, page: PageRef, dirty: bool) -> usize {
         let index = self.frames.len();
         self.frames.push(Frame {
@@ -121,7 +128,7 @@ impl Pool {
         index
     }
 
-    /// Says whether the file has something else than the page in this frame.
+    /// Marks the page in a frame as dirty or clean.
     pub(crate) fn set_dirty(&mut self, index: usize, dirty: bool) {
         let frame = &mut self.frames[index];
         if dirty && !frame.dirty {
@@ -133,7 +140,7 @@ impl Pool {
         }
     }
 
-    /// Leaves in `made_dirty` each page that is dirty, once and in order.
+    /// Reduces `made_dirty` to the pages that are still dirty, sorted and without duplicates.
     fn forget_clean(&mut self) {
         let mut numbers = std::mem::take(&mut self.made_dirty);
         numbers.retain(|no| self.peek(*no).is_some_and(Frame::is_dirty));
@@ -142,7 +149,7 @@ impl Pool {
         self.made_dirty = numbers;
     }
 
-    /// Gives a frame up.
+    /// Removes a frame from the pool.
     pub(crate) fn remove(&mut self, index: usize) {
         let gone = self.frames.swap_remove(index);
         self.table.remove(gone.no.0);
@@ -151,9 +158,10 @@ impl Pool {
         }
     }
 
-    /// Drops the pages from this number on.
+    /// Drops all pages whose number is at least `no`.
     pub(crate) fn forget_from(&mut self, no: PageNo) {
-        // From the end: what takes the place of one that goes was looked at already.
+        // Iterate backwards, so that the frame that replaces a removed one has already been
+        // examined.
         for index in (0..self.frames.len()).rev() {
             if self.frames[index].no >= no {
                 self.remove(index);
@@ -161,7 +169,7 @@ impl Pool {
         }
     }
 
-    /// Nobody will look at this page any more: it goes, unless it is pinned, or dirty.
+    /// Evicts a page that will not be used again, unless it is pinned or dirty.
     pub(crate) fn let_go(&mut self, no: PageNo) {
         if let Some(index) = self.table.get(no.0)
             && self.frames[index].pin == 0
@@ -171,11 +179,11 @@ impl Pool {
         }
     }
 
-    /// Drops pages until there are fewer than `capacity`.
+    /// Evicts pages until there are fewer than `capacity`.
     pub(crate) fn make_room(&mut self, capacity: usize) -> Room {
         let mut steps = 0;
         while self.frames.len() >= capacity.max(1) {
-            // Twice round: the first time takes the marks.
+            // Allow two full sweeps, because the first may only clear the marks.
             if steps > 2 * self.frames.len() {
                 return Room::Not;
             }
@@ -187,17 +195,18 @@ impl Pool {
             }
             if frame.dirty {
                 let pages = self.dirty_from_hand();
-                // The hand comes back to it.
+                // Move the hand back so that it returns to this frame.
                 self.hand = self.hand.checked_sub(1).unwrap_or(self.frames.len() - 1);
                 return Room::AfterWriting(pages);
             }
-            // The newest page takes its place, behind the hand.
+            // The newest page moves into this frame, just behind the hand.
             self.remove(self.hand);
         }
         Room::Made
     }
 
-    /// The dirty page at the hand and others that nobody has looked at, in the order of their numbers.
+    /// Returns the dirty page at the clock hand, together with other unreferenced dirty pages,
+    /// sorted by page number.
     fn dirty_from_hand(&self) -> Vec<(PageNo, PageRef)> {
         let (before, after) = self.frames.split_at(self.hand);
         let mut pages: Vec<_> = after
@@ -212,14 +221,14 @@ impl Pool {
         pages
     }
 
-    /// The file has the page as it is in memory.
+    /// Marks a page as clean after it has been written to the file.
     pub(crate) fn mark_clean(&mut self, no: PageNo) {
         if let Some(index) = self.table.get(no.0) {
             self.frames[index].dirty = false;
         }
     }
 
-    /// The numbers of all dirty pages, in order.
+    /// Returns the numbers of all dirty pages, in order.
     pub(crate) fn dirty(&mut self) -> Vec<PageNo> {
         self.forget_clean();
         self.made_dirty.clone()
@@ -229,7 +238,7 @@ impl Pool {
         self.frames.iter().filter(|frame| frame.dirty).count()
     }
 
-    /// All frames, in no order that means anything.
+    /// Returns all frames, in arbitrary order.
     pub(crate) fn frames(&self) -> &[Frame] {
         &self.frames
     }

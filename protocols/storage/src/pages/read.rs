@@ -1,4 +1,4 @@
-//! Looking keys up, and scans.
+//! Key lookups and scans.
 
 use bytes::Bytes;
 use seedbed_sim::Disk;
@@ -8,10 +8,11 @@ use super::page::Kind;
 use super::{HEIGHT_MAX, KEY_INLINE_BYTES, Page, PageNo, PageRef, ReadPages, Root, chain};
 use crate::{Bounds, EngineError, Planted, Row, ScanDirection};
 
-/// From so many rows of one page on, a scan hands out rows that share the page's memory instead of copies.
+/// The minimum number of rows that a scan must take from one page before it shares the page's
+/// memory instead of copying the rows.
 const SHARED_ROWS_MIN: usize = 4;
 
-/// The slot of a key in a page, or where it would be.
+/// Returns the slot of a key in a page, or the slot at which it would be inserted.
 pub(super) fn locate<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -30,7 +31,7 @@ pub(super) fn locate<S: ReadPages>(
     })
 }
 
-/// Where among the children of an inner page a key belongs.
+/// Returns the position of the inner page's child that covers a key.
 pub(super) fn locate_child<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -43,14 +44,14 @@ pub(super) fn locate_child<S: ReadPages>(
     })
 }
 
-/// Whether a page is of the kind that its place in the tree demands.
+/// Returns whether a page has the type and level that its position in the tree requires.
 #[inline]
 fn is_of_level(page: &Page, level: u8) -> bool {
     let kind = if level == 0 { Kind::Leaf } else { Kind::Inner };
     page.kind() == Some(kind) && page.level() == level
 }
 
-/// Checks that a page is of the kind that its place in the tree demands.
+/// Checks that a page has the type and level that its position in the tree requires.
 pub(super) fn expect<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -64,7 +65,8 @@ pub(super) fn expect<S: ReadPages>(
     Err(store.corrupt(no, &format!("no {kind} of level {level}")))
 }
 
-/// From an inner page of this level to the child where a key belongs: its position, and its number.
+/// Returns the position and page number of the child that covers `key`, in an inner page of the
+/// given level.
 #[inline]
 pub(super) fn step_down<S: ReadPages>(
     store: &mut S,
@@ -73,7 +75,7 @@ pub(super) fn step_down<S: ReadPages>(
     level: u8,
     key: &[u8],
 ) -> Result<(usize, PageNo), EngineError> {
-    // One look at the page is enough, unless a chain must be read.
+    // A single access to the page is enough, unless a chain must be read.
     let page = store.page(disk, no)?;
     if is_of_level(page, level)
         && let Some(found) = page.search(key)
@@ -93,7 +95,7 @@ pub(super) fn check_height<S: ReadPages>(store: &S, root: Root) -> Result<u8, En
     Ok(root.height - 1)
 }
 
-/// The leaf where a key belongs, which is not looked at yet.
+/// Returns the number of the leaf that covers `key`, without reading the leaf.
 fn leaf_of<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -107,7 +109,7 @@ fn leaf_of<S: ReadPages>(
     Ok(no)
 }
 
-/// The leaf and the slot of a key, if it is there.
+/// Returns the leaf and slot of `key`, if it exists.
 pub(crate) fn get_slot<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -121,7 +123,7 @@ pub(crate) fn get_slot<S: ReadPages>(
         .map(|slot| (leaf, slot)))
 }
 
-/// The value of a key.
+/// Returns the value of `key`.
 pub(crate) fn get<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -138,7 +140,7 @@ pub(crate) fn get<S: ReadPages>(
             return Ok(Some(Bytes::copy_from_slice(bytes)));
         }
     }
-    // A chain must be read, of the key or of the value.
+    // Either the key or the value has a chain that must be read.
     expect(store, disk, leaf, 0)?;
     let Ok(index) = locate(store, disk, leaf, key)? else {
         return Ok(None);
@@ -159,14 +161,15 @@ fn value_at<S: ReadPages>(
     chain::value(store, disk, reference)
 }
 
-/// A way down to a leaf: the inner pages with the position of the child that was taken, and the leaf.
+/// A path to a leaf. It consists of the inner pages, each with the position of the child that was
+/// followed, and the leaf itself.
 struct Place {
     path: Vec<(PageNo, usize)>,
     leaf: PageNo,
 }
 
 impl Place {
-    /// The leaf where the scan begins.
+    /// Finds the leaf at which a scan begins.
     fn first<S: ReadPages>(
         store: &mut S,
         disk: &mut dyn Disk,
@@ -205,7 +208,7 @@ impl Place {
         Ok(place)
     }
 
-    /// Goes to the next leaf, if there is one.
+    /// Moves to the next leaf, and returns whether there was one.
     fn go_on<S: ReadPages>(
         &mut self,
         store: &mut S,
@@ -245,7 +248,8 @@ impl Place {
         Ok(true)
     }
 
-    /// From the child that the path ends with, a page of the level below `level`, to a leaf at its edge.
+    /// Descends to the first leaf, in scan order, below the child selected by the last step of the
+    /// path. That child is one level below `level`.
     fn descend<S: ReadPages>(
         &mut self,
         store: &mut S,
@@ -270,7 +274,8 @@ impl Place {
     }
 }
 
-/// Whether the keys of a leaf can stand before those of another, as far as they stand in it.
+/// Returns whether the keys of `left` can precede those of `right`, based only on their inline
+/// parts.
 fn is_before(left: &Page, right: &Page) -> bool {
     if left.count() == 0 || right.count() == 0 {
         return false;
@@ -279,7 +284,8 @@ fn is_before(left: &Page, right: &Page) -> bool {
     last.inline < first.inline || last.inline == first.inline && first.rest.is_some()
 }
 
-/// Pushes to `out` at most `limit` rows within `bounds`; see [`Engine::scan`](crate::Engine::scan).
+/// Appends at most `limit` rows within `bounds` to `out`. See
+/// [`Engine::scan`](crate::Engine::scan).
 pub(crate) fn scan<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -309,7 +315,8 @@ pub(crate) fn scan<S: ReadPages>(
             }
         }
         let count = page.count();
-        // Only the first leaf can begin before the bound where the scan began, and only the last can end past the other.
+        // Only the first leaf can extend beyond the scan's starting bound, and only the last leaf
+        // beyond its other bound.
         let low = match bounds.from {
             Some(from) if is_first || direction == ScanDirection::Backward => {
                 locate(store, disk, place.leaf, from)?.unwrap_or_else(|at| at)
@@ -351,10 +358,10 @@ pub(crate) fn scan<S: ReadPages>(
     }
 }
 
-/// Rows of one leaf.
+/// A reader for the rows of one leaf.
 struct Rows<'a> {
     page: &'a PageRef,
-    /// The page itself, if rows share it.
+    /// The page's bytes, if the rows share them.
     shared: Option<Bytes>,
 }
 
@@ -392,7 +399,7 @@ impl<'a> Rows<'a> {
     }
 }
 
-/// A page as the owner of the bytes of rows.
+/// A wrapper that lets a page act as the owner of the bytes that rows refer to.
 struct SharedPage(PageRef);
 
 impl AsRef<[u8]> for SharedPage {
@@ -401,7 +408,7 @@ impl AsRef<[u8]> for SharedPage {
     }
 }
 
-/// The first key within `bounds`.
+/// Returns the first key within `bounds`.
 pub(crate) fn first_key<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -419,7 +426,7 @@ pub(crate) fn first_key<S: ReadPages>(
     )
 }
 
-/// A row of a leaf, with memory of its own.
+/// Returns an owned copy of a leaf's row.
 pub(super) fn row_at<S: ReadPages>(
     store: &mut S,
     disk: &mut dyn Disk,

@@ -1,8 +1,9 @@
-//! What is left of a damaged tree: the rows of every leaf that can be read.
+//! Salvage of a damaged tree, which recovers the rows of every readable leaf.
 //!
-//! The tree is walked from its root, past what is damaged. A damaged leaf costs its own rows. A damaged inner page hides the leaves
-//! below it, and these are whole: so every page of the file is looked at, and a leaf that nobody met is taken in if its keys belong
-//! into the gap.
+//! The tree is walked from its root, skipping damaged pages. A damaged leaf loses only its own
+//! rows. A damaged inner page hides the intact leaves below it, leaving a gap in the key range. To
+//! find those leaves, every page of the file is examined, and a leaf that the walk did not reach is
+//! recovered if its keys fall within the gap.
 //!
 //! ```text
 //!              ┌─────── root ───────┐
@@ -11,8 +12,10 @@
 //!      leaf    ✗ leaf         leaf  leaf  leaf       found by looking at all pages
 //! ```
 //!
-//! A page that was freed holds rows too, and those were deleted or have moved. The list of free pages tells; where it can't be read, or pages
-//! are of different times, the leaf that was changed last holds for all keys from its first to its last: no older one has been in use since.
+//! A freed page also holds rows, but those rows have been deleted or moved. The free list
+//! identifies such pages. If the free list is unreadable, or the pages date from different times,
+//! the most recently changed leaf takes precedence for its whole key range. This is because no
+//! older leaf for those keys has been in use since that change.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -26,17 +29,18 @@ use super::{HEIGHT_MAX, PAGE_BYTES, PageNo, PageRef, ReadPages, Root, chain};
 use crate::salvage::{Salvage, between};
 use crate::{Change, EngineError, Planted, text};
 
-/// Pages that are kept in memory at once.
+/// The maximum number of pages that are cached in memory.
 const CACHED_PAGES: usize = 1024;
 
-/// The pages of a damaged file, and those that redo has made of them. The file is not changed.
+/// The pages of a damaged file, overlaid with the pages that redo has produced. The file itself is
+/// not modified.
 pub(crate) struct Damaged {
     name: String,
-    /// `None`: it is gone.
+    /// The file, or `None` if it is missing.
     pub(crate) file: Option<PageFile>,
     redone: BTreeMap<PageNo, PageRef>,
     cached: BTreeMap<PageNo, PageRef>,
-    /// Pages that were changed later are not of this tree.
+    /// The newest LSN of this tree. Pages that were changed later do not belong to it.
     pub(crate) newest: u64,
     planted: Planted,
 }
@@ -53,7 +57,7 @@ impl Damaged {
         }
     }
 
-    /// A page as it is known so far; `None`: it is damaged.
+    /// Returns the latest known version of a page, or `None` if it is damaged.
     pub(crate) fn get(
         &mut self,
         disk: &mut dyn Disk,
@@ -62,7 +66,7 @@ impl Damaged {
         readable(self.page(disk, no).map(PageRef::clone))
     }
 
-    /// How many pages there are, those counted that the file does not have yet.
+    /// Returns the number of pages, including redone pages that are not in the file yet.
     pub(crate) fn end(&self, disk: &mut dyn Disk) -> Result<u32, EngineError> {
         let in_file = match &self.file {
             Some(file) => (disk.len(file.handle())? / PAGE_BYTES as u64) as u32,
@@ -80,7 +84,7 @@ impl Damaged {
         }
     }
 
-    /// Puts a page in the place of what the file has.
+    /// Overrides the file's version of a page.
     pub(crate) fn put(&mut self, no: PageNo, page: PageRef) {
         self.redone.insert(no, page);
     }
@@ -119,7 +123,7 @@ impl ReadPages for Damaged {
     }
 }
 
-/// Keys from one up to another.
+/// A range of keys.
 #[derive(Clone, Debug, Default)]
 struct Span {
     from: Option<Vec<u8>>,
@@ -133,21 +137,21 @@ impl Span {
     }
 }
 
-/// What a walk through a damaged tree has met.
+/// The result of a walk through a damaged tree.
 #[derive(Debug, Default)]
 pub(crate) struct Walk {
     met: BTreeSet<PageNo>,
-    /// In the order of their keys.
+    /// The leaves that were reached, in key order.
     leaves: Vec<PageNo>,
-    /// Pages that could not be read, each with its level and the keys below it.
+    /// The pages that could not be read, each with its level and key range.
     lost: Vec<(PageNo, u8, Span)>,
-    /// Where leaves are hidden.
+    /// The key ranges whose leaves are hidden by damaged pages.
     gaps: Vec<Span>,
-    /// There are pages from another time.
+    /// Whether the walk found pages that date from different times.
     is_mixed: bool,
 }
 
-/// A leaf that nobody met.
+/// A leaf that the walk did not reach.
 #[derive(Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Hidden {
     lsn: u64,
@@ -158,7 +162,7 @@ struct Hidden {
 }
 
 impl Walk {
-    /// Walks the tree from its root, past what is damaged.
+    /// Walks the tree from its root, skipping damaged pages.
     pub(crate) fn from(
         pages: &mut Damaged,
         disk: &mut dyn Disk,
@@ -168,13 +172,13 @@ impl Walk {
         let level = root.height.clamp(1, HEIGHT_MAX) - 1;
         walk.subtree(pages, disk, root.page, level, Span::default())?;
         match walk.is_mixed {
-            // Which page leads to which is not known then.
+            // With pages from different times, the links between pages cannot be trusted.
             true => Ok(Self::nowhere()),
             false => Ok(walk),
         }
     }
 
-    /// Of a tree whose root is not known.
+    /// Returns the result for a tree whose root is unknown, in which a single gap covers all keys.
     pub(crate) fn nowhere() -> Self {
         Self {
             gaps: vec![Span::default()],
@@ -182,7 +186,7 @@ impl Walk {
         }
     }
 
-    /// Whether all pages were there.
+    /// Returns whether all pages were readable.
     pub(crate) fn is_whole(&self) -> bool {
         self.lost.is_empty() && self.gaps.is_empty()
     }
@@ -217,7 +221,8 @@ impl Walk {
         for position in 0..=page.count() {
             let to = match position == page.count() {
                 true => span.to.clone(),
-                // Of a separator whose end is damaged the beginning is no greater.
+                // If the end of a separator is damaged, use its prefix, which is no greater than
+                // the whole key.
                 false => {
                     let key = page.key(position);
                     let whole = readable(chain::whole_key(pages, disk, key))?;
@@ -234,8 +239,8 @@ impl Walk {
         Ok(())
     }
 
-    /// Hands on the rows of all leaves that were met, and of those that are hidden. `free` are the pages that nobody uses, if
-    /// that is known.
+    /// Recovers the rows of all leaves, whether or not the walk reached them. `free` is the set of
+    /// unused pages, if it is known.
     pub(crate) fn hand_on(
         self,
         salvage: &mut Salvage<'_>,
@@ -257,10 +262,11 @@ impl Walk {
         }
         let lost_leaves = self.lost.iter().filter(|(_, level, _)| *level == 0);
         let lost_leaves: Vec<&Span> = lost_leaves.map(|(_, _, span)| span).collect();
-        // From the first key of leaves that were looked at to the last, without overlaps.
+        // This holds the non-overlapping key ranges of the leaves examined so far.
         let mut seen: BTreeMap<Vec<u8>, Vec<u8>> = BTreeMap::new();
         for leaf in hidden {
-            // Rows of a page that was freed have moved or were deleted, but for those of a page that is damaged now.
+            // The rows of a freed page were moved or deleted, so they are used only to stand in for
+            // a leaf that is now damaged.
             let is_meant = |key: &[u8]| {
                 let before = seen.range::<[u8], _>((Bound::Unbounded, Bound::Included(key)));
                 let is_seen = before.last().is_some_and(|(_, last)| key <= &last[..]);
@@ -274,7 +280,7 @@ impl Walk {
         Ok(())
     }
 
-    /// The leaves that nobody met, those first that were changed last.
+    /// Returns the leaves that the walk did not reach, most recently changed first.
     fn hidden(
         &self,
         salvage: &mut Salvage<'_>,
@@ -310,7 +316,7 @@ impl Walk {
     }
 }
 
-/// Adds the keys from `first` to `last` to those that were seen.
+/// Adds the range from `first` to `last` to `seen`, merging it with any overlapping ranges.
 fn see(seen: &mut BTreeMap<Vec<u8>, Vec<u8>>, mut first: Vec<u8>, mut last: Vec<u8>) {
     while let Some((from, to)) = seen.range(..=last.clone()).next_back()
         && *to >= first
@@ -323,7 +329,7 @@ fn see(seen: &mut BTreeMap<Vec<u8>, Vec<u8>>, mut first: Vec<u8>, mut last: Vec<
     seen.insert(first, last);
 }
 
-/// Hands on the rows of a leaf whose keys are meant.
+/// Recovers the rows of a leaf whose keys satisfy `is_meant`.
 fn rows_of(
     salvage: &mut Salvage<'_>,
     pages: &mut Damaged,
@@ -355,7 +361,8 @@ fn place_of(no: PageNo) -> std::ops::Range<u64> {
     no.offset()..no.offset() + PAGE_BYTES as u64
 }
 
-/// What was read; `None`: it is damaged.
+/// Converts the result of a read to an option that is `None` if the data is corrupt. Other errors
+/// are passed on.
 pub(crate) fn readable<T>(read: Result<T, EngineError>) -> Result<Option<T>, EngineError> {
     match read {
         Ok(read) => Ok(Some(read)),

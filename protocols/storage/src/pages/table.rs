@@ -1,24 +1,25 @@
-//! Which frame of the pool holds a page: a hash table from one small number to another.
+//! The page table, a hash table that maps a page number to the pool frame that holds the page.
 //!
-//! Every page that is looked at is looked up here, three or four for each lookup of a key, so it must be quick; and it is
-//! never walked, so that no order of hashing can be seen.
+//! Every page access goes through this table, three or four times per key lookup, so it must be
+//! fast. It is never iterated, so the hash order is not observable.
 
 /// An open-addressing table with linear probing, at most half full.
 #[derive(Clone, Debug, Default)]
 pub(super) struct PageTable {
-    /// Page and frame, each as number + 1; 0 is an empty place. The length is 0 or a power of two.
+    /// The slots, each holding a page number and a frame number plus one. A frame value of 0 marks
+    /// an empty slot. The number of slots is 0 or a power of two.
     places: Vec<(u32, u32)>,
     len: usize,
 }
 
 impl PageTable {
     fn home(&self, page: u32) -> usize {
-        // Fibonacci hashing: the high bits of the product are well mixed.
+        // This is Fibonacci hashing, in which the high bits of the product are well mixed.
         let shift = 64 - self.places.len().trailing_zeros();
         (u64::from(page).wrapping_mul(0x9e37_79b9_7f4a_7c15) >> shift) as usize
     }
 
-    /// The place of the page, or the empty one where it would stand.
+    /// Returns the slot that holds `page`, or the empty slot where it would be inserted.
     fn place(&self, page: u32) -> usize {
         let mask = self.places.len() - 1;
         let mut at = self.home(page);
@@ -28,7 +29,7 @@ impl PageTable {
         at
     }
 
-    /// The frame of a page.
+    /// Returns the frame that holds `page`.
     #[inline]
     pub(super) fn get(&self, page: u32) -> Option<usize> {
         if self.places.is_empty() {
@@ -38,7 +39,7 @@ impl PageTable {
         frame.checked_sub(1).map(|frame| frame as usize)
     }
 
-    /// The page is in this frame now.
+    /// Records that `page` is in `frame`.
     pub(super) fn set(&mut self, page: u32, frame: usize) {
         if (self.len + 1) * 2 > self.places.len() {
             self.grow();
@@ -50,7 +51,7 @@ impl PageTable {
         self.places[at] = (page, frame as u32 + 1);
     }
 
-    /// The page is in no frame now.
+    /// Removes the entry for `page`.
     pub(super) fn remove(&mut self, page: u32) {
         if self.get(page).is_none() {
             return;
@@ -58,7 +59,7 @@ impl PageTable {
         let mask = self.places.len() - 1;
         let mut hole = self.place(page);
         self.len -= 1;
-        // What stands behind the hole moves into it unless that would be before its home.
+        // Each later entry moves into the hole, unless that would put it before its home slot.
         let mut at = (hole + 1) & mask;
         while self.places[at].1 != 0 {
             let home = self.home(self.places[at].0);

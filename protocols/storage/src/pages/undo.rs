@@ -1,23 +1,25 @@
-//! The pages that a running batch has changed, each as it was before, so that it can be taken back.
+//! The previous contents of the pages that the current batch has changed, kept so that the batch
+//! can be rolled back.
 
 use super::pool::Pool;
 use super::{Page, PageNo, PageRef, Touch};
 
-/// A page that the running batch has to do with. It is pinned in the pool.
+/// A page that the current batch has touched. It is pinned in the pool.
 #[derive(Clone, Debug)]
 pub(crate) struct Touched {
     pub(crate) no: PageNo,
-    /// The page before, and whether it was dirty; `None`: it was not in memory, and what it held means nothing.
+    /// The page's previous contents and dirty flag, or `None` if the page was not in memory and its
+    /// old contents are irrelevant.
     pub(crate) before: Option<(PageRef, bool)>,
-    /// Whether `before` was a page in use.
+    /// Whether the page was in use before the batch.
     pub(crate) was_used: bool,
-    /// Whether its content is all new.
+    /// Whether the page's contents were replaced entirely.
     pub(crate) is_new: bool,
     pub(crate) is_freed: bool,
     pub(crate) touch: Touch,
 }
 
-/// See the [module](self).
+/// The undo records of the current batch. See the [module](self).
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Undo(Vec<Touched>);
 
@@ -26,13 +28,13 @@ impl Undo {
         &self.0
     }
 
-    /// What is known of a page that the batch has to do with.
+    /// Returns the undo record of a page, if the batch has touched it.
     pub(crate) fn of(&self, pool: &Pool, no: PageNo) -> Option<&Touched> {
         let pin = pool.peek(no).map_or(0, |frame| frame.pin as usize);
         pin.checked_sub(1).map(|index| &self.0[index])
     }
 
-    /// The page in this frame is about to be changed, or freed.
+    /// Records that the page in `frame` is about to be changed or freed.
     pub(crate) fn touch(&mut self, pool: &mut Pool, frame: usize, touch: Touch, is_freed: bool) {
         let frame = pool.frame_mut(frame);
         if frame.pin == 0 {
@@ -52,7 +54,7 @@ impl Undo {
         touched.is_freed |= is_freed;
     }
 
-    /// The page gets a content that has nothing to do with what it held. The caller has made room in the pool.
+    /// Replaces the contents of a page entirely. The caller must have made room in the pool.
     pub(crate) fn set(&mut self, pool: &mut Pool, no: PageNo, page: Page, touch: Touch) {
         let found = pool.find(no);
         let index = found.unwrap_or_else(|| pool.insert(no, PageRef::new(Page::zeroed()), false));
@@ -80,7 +82,7 @@ impl Undo {
         frame.page = PageRef::new(page);
     }
 
-    /// Every page is as it was before the batch.
+    /// Restores every page to its state before the batch.
     pub(crate) fn roll_back(&mut self, pool: &mut Pool) {
         for touched in self.0.drain(..).rev() {
             let index = pool.find(touched.no).expect("a pinned page");
@@ -95,7 +97,7 @@ impl Undo {
         }
     }
 
-    /// A batch whose pages were let go of already, and may have been written since, has not happened after all.
+    /// Undoes a batch whose pages have already been unpinned, and may have been written since.
     pub(crate) fn take_back(pool: &mut Pool, touched: Vec<Touched>) {
         for touched in touched.into_iter().rev() {
             if let Some(index) = pool.find(touched.no) {
@@ -107,7 +109,7 @@ impl Undo {
         }
     }
 
-    /// The batch has happened: its pages are let go of.
+    /// Commits the batch by marking its pages dirty and unpinning them.
     pub(crate) fn settle(&mut self, pool: &mut Pool) -> Vec<Touched> {
         for touched in &self.0 {
             let index = pool.find(touched.no).expect("a pinned page");

@@ -1,4 +1,5 @@
-//! Changing the tree: puts and deletes, in a leaf. What that does to the pages around is in `balance.rs`.
+//! Puts and deletes in a leaf of the tree. `balance.rs` handles their effects on the surrounding
+//! pages.
 
 use seedbed_sim::Disk;
 
@@ -8,17 +9,18 @@ use super::read::{self, check_height, expect, locate, step_down};
 use super::{KEY_INLINE_BYTES, Page, PageNo, Root, Touch, WritePages, chain};
 use crate::{Bounds, Change, EngineError};
 
-/// What a put did.
+/// The outcome of a put.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(crate) struct Put {
-    /// The leaf, and the slot of the cell: for a log, if the cell was set in place.
+    /// The leaf that holds the cell. If the cell was set in place, the log record needs both this
+    /// leaf and the slot.
     pub(crate) leaf: PageNo,
     pub(crate) slot: usize,
-    /// How many bytes the value had that the key had before; `None`: it is new.
+    /// The length of the key's previous value, or `None` if the key is new.
     pub(crate) replaced: Option<usize>,
-    /// Where the key goes on.
+    /// The first page of the chain that holds the rest of the key, if there is one.
     pub(crate) key_rest: Option<PageNo>,
-    /// New pages of chains: the key's, then the value's.
+    /// The newly allocated pages of the key's chain.
     pub(crate) key_chain: Vec<PageNo>,
     pub(crate) value_chain: Vec<PageNo>,
 }
@@ -28,26 +30,26 @@ pub(crate) struct Put {
 pub(crate) struct Removed {
     pub(crate) leaf: PageNo,
     pub(crate) slot: usize,
-    /// Bytes of its key and value.
+    /// The size of the cell's key and value in bytes.
     pub(crate) bytes: u64,
 }
 
-/// What a change did.
+/// The outcome of a change.
 #[derive(Debug)]
 pub(crate) enum Made {
-    /// It set a cell.
+    /// The change set a cell.
     Put(Put),
-    /// It removed these.
+    /// The change removed these cells.
     Removed(Vec<Removed>),
 }
 
-/// A tree that counts what it holds.
+/// A tree that keeps counts of its contents.
 pub(crate) trait Counts: WritePages {
-    /// Its keys, and the bytes of keys and values.
+    /// Returns the counters for the number of keys and for the total bytes of keys and values.
     fn counts(&mut self) -> (&mut u64, &mut u64);
 }
 
-/// Makes a change.
+/// Applies a change to the tree and updates its counts.
 pub(crate) fn make<S: Counts>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -85,7 +87,7 @@ pub(crate) fn make<S: Counts>(
     Ok(Made::Removed(removed))
 }
 
-/// Sets a key.
+/// Sets the value of a key.
 pub(crate) fn put<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -135,7 +137,7 @@ pub(crate) fn put<S: WritePages>(
     Ok(put)
 }
 
-/// The cell of a row, the chains of which begin at these pages.
+/// Returns the cell for a row whose key and value chains start at the given pages.
 pub(crate) fn cell_of<'a>(
     key: &'a [u8],
     value: &'a [u8],
@@ -158,7 +160,7 @@ pub(crate) fn cell_of<'a>(
     }
 }
 
-/// A cell that will go.
+/// A cell that is about to be replaced or removed.
 #[derive(Clone, Copy)]
 struct Old {
     cell_bytes: usize,
@@ -187,8 +189,8 @@ impl Old {
     }
 }
 
-/// Removes the keys within `bounds` that stand in the leaf of the first of them, and tells `removed` of each: its leaf, its
-/// slot when it went, its bytes.
+/// Removes the keys within `bounds` from the leaf that contains `first`. Calls `removed` for each
+/// key, passing its leaf, its slot at the time of removal, and its size.
 fn delete_some<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -213,14 +215,14 @@ fn delete_some<S: WritePages>(
     Ok(())
 }
 
-/// Removes one key, and tells `removed`. Nothing is touched if it is absent.
+/// Removes one key and reports it to `removed`. No page is touched if the key is absent.
 pub(crate) fn delete<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
     key: &[u8],
     removed: &mut dyn FnMut(Removed),
 ) -> Result<(), EngineError> {
-    // Where pages are not changed in place, the way down is copied: look first.
+    // A copy-on-write tree copies the path to the leaf, so check first that the key exists.
     let root = store.root();
     if !S::LINKED && read::get_slot(store, disk, root, key)?.is_none() {
         return Ok(());
@@ -238,7 +240,7 @@ pub(crate) fn delete<S: WritePages>(
     Ok(())
 }
 
-/// Removes the keys within `bounds`, and tells `removed` of each.
+/// Removes the keys within `bounds` and reports each to `removed`.
 pub(crate) fn delete_range<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -275,7 +277,7 @@ fn remove_at<S: WritePages>(
     Ok(())
 }
 
-/// Frees the pages on which a key goes on.
+/// Frees the chain of pages that holds the rest of a key.
 pub(super) fn free_rest<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -287,7 +289,7 @@ pub(super) fn free_rest<S: WritePages>(
     }
 }
 
-/// The way to the leaf where a key belongs. Every page of it may be changed.
+/// Returns the path to the leaf where `key` belongs, making every page on it writable.
 pub(super) fn way_to<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,
@@ -314,7 +316,7 @@ pub(super) fn way_to<S: WritePages>(
     Ok(path)
 }
 
-/// Owns a child of a page that is owned.
+/// Makes a child of a writable page writable too, and returns its page number.
 pub(super) fn own_child<S: WritePages>(
     store: &mut S,
     disk: &mut dyn Disk,

@@ -1,4 +1,4 @@
-//! Nasty cases by name.
+//! Tests of specific edge cases.
 
 use seedbed_sim::{DiskConfig, OpenMode, SimDisk};
 
@@ -78,7 +78,7 @@ fn a_snapshot_of_the_log_is_held_through_writes_and_failed_reads_of_it_are_none(
     }
 }
 
-/// What a damaged log gives: an error, or exactly what was written.
+/// Checks that a damaged log returns either an error or exactly what was written.
 #[test]
 fn one_flipped_bit_anywhere_gives_the_right_answer_or_an_error() {
     let mut disk = instant_disk();
@@ -103,7 +103,7 @@ fn one_flipped_bit_anywhere_gives_the_right_answer_or_an_error() {
         disk.read_at(file, bit / 8, &mut byte).unwrap();
         disk.write_at(file, bit / 8, &[byte[0] ^ 1 << (bit % 8)])
             .unwrap();
-        // While it is open.
+        // First, read the damaged log while it is still open.
         let mut open = engine.clone();
         for row in &expected {
             match open.get(&mut disk, &row.key, None) {
@@ -113,7 +113,8 @@ fn one_flipped_bit_anywhere_gives_the_right_answer_or_an_error() {
             }
         }
         assert!(open.verify(&mut disk).is_err(), "bit {bit}");
-        // When it is opened again. The last mark was not synced and may look torn.
+        // Then reopen the log. The last durability mark was not synced, so damage to that mark may
+        // look like a torn tail.
         match open_log(&mut disk) {
             Ok((mut again, recovery)) => {
                 assert_eq!(scan_all(&mut again, &mut disk, None, 10).unwrap(), expected);

@@ -1,4 +1,4 @@
-//! A disk that fails as it is told.
+//! A disk that fails on demand.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 
@@ -6,20 +6,21 @@ use seedbed_sim::{
     Disk, DiskCounters, DiskError, FileHandle, OpenMode, SimDisk, Spent, SyncTicket,
 };
 
-/// A simulated disk whose calls fail before they reach it.
+/// A wrapper that can fail calls before they reach the simulated disk.
 pub(crate) struct FailingDisk {
     pub(crate) disk: SimDisk,
-    /// Whether there is no room: an append writes half of it, and fails.
+    /// Whether the disk acts as if full, so that an append writes half of its data and then fails.
     pub(crate) fails_appends: bool,
-    /// After how many more syncs, of files and of the directory, all fail.
+    /// The number of file and directory syncs that succeed before all further syncs fail.
     pub(crate) syncs_left: usize,
-    /// Whether it predicts reads as a simulated disk does. Otherwise it behaves like a real directory.
+    /// Whether reads can be predicted, as on a simulated disk. Otherwise, the disk behaves like a
+    /// real directory.
     pub(crate) allows_peeking: bool,
     pub(crate) copied_bytes: AtomicU64,
 }
 
 impl FailingDisk {
-    /// One that does not fail yet.
+    /// Wraps `disk` with no failures enabled.
     pub(crate) fn sound(disk: SimDisk) -> Self {
         Self {
             disk,
@@ -30,7 +31,7 @@ impl FailingDisk {
         }
     }
 
-    /// The bytes that reads and peeks have asked the host to copy.
+    /// Returns the number of bytes that the host has copied for reads and peeks.
     pub(crate) fn copied_bytes(&self) -> u64 {
         self.copied_bytes.load(Ordering::Relaxed)
     }

@@ -1,4 +1,5 @@
-//! Disks that rot, misplace, lose or age what was written: the log gives the right answer or an error.
+//! Checks that the log returns the correct answer or an error on disks that corrupt, misdirect or
+//! lose writes, or return stale data.
 
 use std::collections::BTreeMap;
 
@@ -23,7 +24,7 @@ fn open(disk: &mut SimDisk) -> Result<LogEngine, EngineError> {
     LogEngine::open(disk, &EngineOptions::default()).map(|(engine, _)| engine)
 }
 
-/// Some keys, with values that are long enough to fill sectors and blocks.
+/// Writes some keys, with values that are long enough to fill sectors and blocks.
 fn write_some(
     engine: &mut LogEngine,
     disk: &mut SimDisk,
@@ -41,7 +42,8 @@ fn write_some(
     engine.sync(disk)
 }
 
-/// How many reads of a faulty disk were answered, and how many refused. Panics at a wrong answer.
+/// Returns the numbers of successful and failed reads on a faulty disk. Panics if a read returns a
+/// wrong answer.
 fn reads(kind: DiskFaultKind, seed: u64) -> (usize, usize) {
     let mut random = Stream::named(Seed(seed), "writes");
     let mut disk = SimDisk::named(DiskConfig::instant(), Seed(seed), "n1");
@@ -49,7 +51,7 @@ fn reads(kind: DiskFaultKind, seed: u64) -> (usize, usize) {
     let mut engine = open(&mut disk).expect("an empty disk");
     write_some(&mut engine, &mut disk, &mut random, &mut model).expect("a sound disk");
     begin(&mut disk, kind);
-    // What is refused here was not acknowledged, but may be there.
+    // A write that failed here would not be acknowledged, but might still be on disk.
     let refused = write_some(&mut engine, &mut disk, &mut random, &mut model).is_err();
     assert!(!refused, "{kind:?} refuses no write");
     let (mut right, mut errors) = (0, 0);
@@ -114,7 +116,7 @@ fn a_log_that_has_lost_its_end_takes_no_more_writes() {
     assert_eq!(refused, Err(EngineError::Poisoned));
 }
 
-/// A log in which the first write of a group landed somewhere else, after a restart.
+/// Reopens a log in which the first write of a group was misdirected.
 fn reopened_after_a_misdirected_write(
     seed: u64,
     groups_after: usize,
@@ -143,8 +145,9 @@ fn a_misdirected_write_is_found_at_the_next_start() {
     }
 }
 
-/// The limit that the chapter on frames declares: no later frame says that the last group was durable, so that damage
-/// in it looks like a torn tail, unless the write that went astray has hit something older.
+/// Checks the limitation documented in the frame module. No later frame confirms that the last
+/// group was durable, so damage to it looks like a torn tail, unless the misdirected write also hit
+/// older data.
 #[test]
 fn damage_in_the_last_group_may_look_like_a_torn_tail() {
     let taken_for_torn = |seed| reopened_after_a_misdirected_write(seed, 0).is_ok();

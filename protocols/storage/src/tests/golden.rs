@@ -1,8 +1,8 @@
-//! Golden scripts: commands, `---`, and what came of them.
+//! Golden scripts, each of which consists of commands, a `---` line and the expected output.
 //!
-//! All engines must give the same answers to the scripts in `scripts/shared`. Each engine has scripts of its own in the
-//! folder of its name. To write the answers anew: `UPDATE_GOLDEN=1 cargo test -p seedbed-storage golden`, then read
-//! the difference.
+//! All engines must produce the same output for the scripts in `scripts/shared`. Each engine also
+//! has its own scripts, in a folder named after it. To regenerate the expected output, run
+//! `UPDATE_GOLDEN=1 cargo test -p seedbed-storage golden`, then review the diff.
 //!
 //! ```text
 //! put KEY VALUE                     del KEY                    get KEY [at=ID]
@@ -12,7 +12,9 @@
 //! reopen [salvage]                  crash: drops what is not durable, and opens again
 //! dump: the bytes of the log, frame by frame                   flip OFFSET | cut LENGTH | append BYTES
 //! ```
-//! Keys, values and bytes may hold `\xNN`; `''` is empty and `x*300` is 300 times x.
+//!
+//! Keys, values and bytes may contain `\xNN` escapes. `''` is the empty string, and `x*300` is x
+//! repeated 300 times.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -42,7 +44,7 @@ impl Runner {
         }
     }
 
-    /// Runs one line and says what came of it.
+    /// Runs one line of a script and returns its output.
     fn run(&mut self, line: &str) -> String {
         let mut words = line.split_whitespace();
         let command = words.next().expect("a command");
@@ -238,7 +240,7 @@ fn bytes(word: &str) -> Bytes {
     out.into()
 }
 
-/// Bytes for people: long runs are shortened.
+/// Formats bytes for display, abbreviating long runs.
 fn shown(bytes: &[u8]) -> String {
     if bytes.is_empty() {
         return "''".to_owned();

@@ -1,15 +1,15 @@
-//! What every engine must pass, and how each is put to the test.
+//! The tests that every engine must pass, and their helpers.
 //!
-//! - `golden`: scripts that all engines share, and scripts of each engine's own.
-//! - `model`: random operations, compared with a map of the standard library.
-//! - `cases`: nasty cases by name.
-//! - `trees`: the two B-trees, through all of that with rows of every size.
-//! - `faults`: disks that rot, misplace, lose or age what was written.
-//! - `released`: files of every version that there ever was.
-//! - `failing`: a disk whose calls fail as they are told, for the tests of each engine.
+//! - `golden`: scripts shared by all engines, and engine-specific scripts.
+//! - `model`: random operations, compared with a standard library map.
+//! - `cases`: specific edge cases.
+//! - `trees`: all of the above for the two B-trees, with rows of every size.
+//! - `faults`: disks that corrupt, misdirect or lose writes, or return stale data.
+//! - `released`: files from every released version.
+//! - `failing`: a disk whose calls fail on demand, for each engine's tests.
 //!
-//! What a crash, an error at any operation, or a flipped bit may do to an engine is tested for all of them in
-//! `tests/src/engines`, with longer runs of the model.
+//! `tests/src/engines` tests all engines against crashes, errors in any operation and flipped bits,
+//! and runs the model for longer.
 
 mod cases;
 pub(crate) mod failing;
@@ -26,7 +26,7 @@ use seedbed_sim::Disk;
 use super::lsm::LsmOptions;
 use super::*;
 
-/// Options under which a few writes reach every part of an engine.
+/// Returns options under which a few writes exercise every part of an engine.
 pub(crate) fn tiny() -> EngineOptions {
     EngineOptions {
         hash: HashOptions {
@@ -48,7 +48,7 @@ pub(crate) fn tiny() -> EngineOptions {
     }
 }
 
-/// The content of an engine, by a scan in pages of `page` rows.
+/// Returns the contents of an engine, scanning in pages of `page` rows.
 pub(crate) fn scan_all(
     engine: &mut dyn Engine,
     disk: &mut dyn Disk,

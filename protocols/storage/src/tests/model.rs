@@ -1,4 +1,4 @@
-//! Random operations on every engine and every disk, compared with a map of the standard library.
+//! Random operations on every engine and every disk, compared with a standard library map.
 
 use std::collections::BTreeMap;
 
@@ -19,13 +19,13 @@ enum Op {
     Sync,
     SyncLater,
     Verify,
-    /// A slice of background work.
+    /// Run a slice of background work.
     Maintain(u64),
-    /// Ship the log to an empty engine of the same kind, in slices of about so many bytes.
+    /// Ship the log to an empty engine of the same kind, in slices of about this many bytes.
     Ship(usize),
-    /// Go on with a copy of the engine and the disk.
+    /// Continue with a clone of the engine and the disk.
     Fork,
-    /// Open the engine again on its disk, if its content is on the disk.
+    /// Reopen the engine on its disk, if it stores its contents there.
     Reopen,
 }
 
@@ -38,7 +38,8 @@ struct Scan {
     at: Option<usize>,
 }
 
-/// Keys that differ where engines go wrong: empty, prefixes of each other, all ones, about as long as a head.
+/// Returns keys that tend to expose engine bugs: the empty key, prefixes of other keys, keys with
+/// all bits set, and keys of about eight bytes (the length of a key's head).
 fn keys() -> Vec<Bytes> {
     let keys: [&[u8]; 14] = [
         b"",
@@ -108,7 +109,7 @@ fn an_op() -> impl Strategy<Value = Op> {
     ]
 }
 
-/// Tiny options, the usual ones now and then, and every choice of durability.
+/// Generates mostly tiny options, occasionally the defaults, and every durability setting.
 fn some_options() -> impl Strategy<Value = EngineOptions> {
     let hash = (
         prop_oneof![
@@ -149,7 +150,8 @@ fn some_options() -> impl Strategy<Value = EngineOptions> {
     })
 }
 
-/// Memtables, blocks, tables and caches of a few bytes to a few kibibytes, and every policy.
+/// Generates LSM options that cover every policy, with memtable, block, table and cache sizes from
+/// a few bytes to a few kibibytes.
 fn some_lsm_options() -> impl Strategy<Value = LsmOptions> {
     let sizes = (
         1..3000_u64,
@@ -209,16 +211,16 @@ fn some_lsm_options() -> impl Strategy<Value = LsmOptions> {
 
 type Map = BTreeMap<Bytes, Bytes>;
 
-/// An engine and what it should hold.
+/// An engine and a model of its expected contents.
 struct Pair<'a> {
     kind: EngineKind,
     options: EngineOptions,
     engine: Box<dyn Engine>,
     disk: &'a mut dyn Disk,
     model: Map,
-    /// What a copy-on-write tree has in its file: nothing that was not synced.
+    /// The expected contents of a copy-on-write tree's file, which include only synced writes.
     committed: Map,
-    /// Snapshots of both, newest last; a released one stays in the list.
+    /// The snapshots of the engine and the model, newest last. Released snapshots stay in the list.
     snapshots: Vec<(SnapshotId, Option<Map>)>,
 }
 
@@ -236,7 +238,8 @@ impl<'a> Pair<'a> {
         }
     }
 
-    /// The `back`-th newest snapshot, or now where there are not so many.
+    /// Returns the snapshot at position `back`, counting from the newest, or the current state if
+    /// there is no such snapshot.
     fn view(&self, back: Option<usize>) -> (Option<SnapshotId>, Option<&Map>) {
         let now = (None, Some(&self.model));
         let Some(back) = back else { return now };
@@ -316,7 +319,8 @@ impl<'a> Pair<'a> {
         }
     }
 
-    /// Background work comes to an end, and says so.
+    /// Runs background work. If the budget is unlimited, checks that the engine finishes the work
+    /// and reports that it is idle.
     fn maintain(&mut self, budget: u64) {
         let slices = if budget == u64::MAX { 100 } else { 1 };
         let idle = (0..slices)
@@ -325,7 +329,7 @@ impl<'a> Pair<'a> {
         assert!(idle || slices == 1, "background work without end");
     }
 
-    /// A copy that is made from the log alone holds the same, at the same position.
+    /// Checks that a copy built from the log alone has the same contents and position.
     fn ship(&mut self, max_bytes: usize) {
         let mut disk = SimDisk::new(DiskConfig::instant());
         let (mut copy, _) = open_engine(self.kind, &mut disk, &self.options).unwrap();
@@ -338,7 +342,7 @@ impl<'a> Pair<'a> {
             };
             assert_eq!(slice.from, at);
             assert_eq!(copy.apply_log(&mut disk, &slice).unwrap(), slice.to);
-            // A slice that comes twice changes nothing.
+            // Applying a slice twice has no further effect.
             assert_eq!(copy.apply_log(&mut disk, &slice).unwrap(), slice.to);
             if slice.is_empty() {
                 break;
@@ -351,7 +355,7 @@ impl<'a> Pair<'a> {
         assert!(rows.eq(self.model.clone()), "a copy made from the log");
     }
 
-    /// Scans in pages to the end, and compares with the model.
+    /// Scans page by page to the end, and compares the result with the model.
     fn scan(&mut self, scan: &Scan) {
         let keys = keys();
         let (id, map) = self.view(scan.at);
@@ -417,7 +421,7 @@ proptest! {
 }
 
 proptest! {
-    // A sync of a real directory takes its time.
+    // Few cases are run, because syncing a real directory is slow.
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(10) })]
 
     #[test]

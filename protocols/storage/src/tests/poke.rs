@@ -1,12 +1,13 @@
-//! Changing the bytes of a file behind the back of whoever wrote them.
+//! Helpers for modifying a file's bytes without going through the engine that wrote them.
 
 use std::ops::{Deref, DerefMut};
 
 use seedbed_sim::{Disk, OpenMode, SimDisk};
 
-/// For the files of a simulated disk.
+/// Direct access to the files of a simulated disk.
 pub(crate) trait Poke {
-    /// The bytes of a file. What is changed in them is in the file, and durable, when they are let go of.
+    /// Returns a guard with the bytes of a file. Any changes are written to the file durably when
+    /// the guard is dropped.
     fn bytes_of(&mut self, name: &str) -> Poked<'_>;
 }
 

@@ -1,8 +1,9 @@
-//! Files of every version that there ever was are opened for ever.
+//! Checks that files from every released version can still be opened.
 //!
-//! `versions/` has a folder for each version of each engine's files, `log-1` and so on, as one disk held them, and beside it
-//! `log-1.rows`: what they hold, a row a line. A new version gets a line in [`VERSIONS`], and its files by
-//! `UPDATE_GOLDEN=1 cargo test -p seedbed-storage released`; what is there already is never written again.
+//! `versions/` has a folder for each version of each engine's files, such as `log-1`, which holds
+//! the files as they were on one disk. A companion file, such as `log-1.rows`, lists their contents
+//! with one row per line. To add a version, add a line to [`VERSIONS`] and generate its files with
+//! `UPDATE_GOLDEN=1 cargo test -p seedbed-storage released`. Existing files are never overwritten.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -11,11 +12,11 @@ use seedbed_sim::{DiskConfig, OpenMode, SimDisk};
 
 use super::*;
 
-/// Every version that was ever released, and the engine that wrote it.
+/// Every released version, with the engine that wrote it.
 const VERSIONS: &[(EngineKind, &str)] = &[
     (EngineKind::Log, "log-1"),
     (EngineKind::Hash, "hash-1"),
-    // Merged segments say how far the store was written.
+    // In this version, merged segments record the store's write position.
     (EngineKind::Hash, "hash-2"),
     (EngineKind::Lsm, "lsm-1"),
     (EngineKind::BTree, "btree-1"),
@@ -26,7 +27,8 @@ fn folder() -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("src/tests/versions")
 }
 
-/// Writes files of the version of now: rows short and long, replaced and deleted, in every kind of file and in the log.
+/// Writes files in the current format version. Short, long, overwritten and deleted rows appear in
+/// every kind of file and in the log.
 fn write_anew(kind: EngineKind) -> SimDisk {
     let mut disk = SimDisk::new(DiskConfig::instant());
     let (mut engine, _) = open_engine(kind, &mut disk, &tiny()).unwrap();
@@ -76,7 +78,8 @@ fn read_folder(files: &Path) -> SimDisk {
     disk
 }
 
-/// What the files hold; they are whole, and the engine goes on with them.
+/// Returns the rows in `files`, after checking that the files are intact and that the engine can
+/// continue to use them.
 fn rows_of(kind: EngineKind, files: &Path) -> String {
     let mut disk = read_folder(files);
     let (mut engine, recovery) = open_engine(kind, &mut disk, &tiny()).unwrap();

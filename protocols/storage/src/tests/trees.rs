@@ -1,7 +1,8 @@
-//! The two B-trees: random operations with keys and values of every size, every state a crash may leave, full and failing
-//! disks, flipped bits, and nasty cases by name.
+//! Tests of the two B-trees. They cover random operations with keys and values of every size, every
+//! state that a crash can leave, full and failing disks, flipped bits, and specific edge cases.
 //!
-//! Both trees go through all of it; what only one of them has (the redo log, the seal) has its own cases behind.
+//! Both trees run all of these tests. Features that only one tree has (the redo log and the seal)
+//! have additional cases.
 
 mod cases;
 mod crash;
@@ -17,7 +18,7 @@ use seedbed_sim::{DiskConfig, SimDisk, Stream};
 
 use super::*;
 
-/// What must not happen, with a word on where.
+/// A violated requirement, with a description of where it occurred.
 #[derive(Debug)]
 pub(super) struct Violation(String);
 
@@ -31,7 +32,7 @@ pub(super) type Model = BTreeMap<Bytes, Bytes>;
 
 pub(super) const TREES: [EngineKind; 2] = [EngineKind::BTree, EngineKind::Cow];
 
-/// A pool of a few pages, and checkpoints all the time.
+/// Returns options for a pool of a few pages and frequent checkpoints.
 pub(super) fn options(pool_pages: usize, checkpoint_log_bytes: u64) -> EngineOptions {
     EngineOptions {
         btree: BTreeOptions {
@@ -68,7 +69,7 @@ pub(super) fn bytes(len: usize, byte: u8) -> Bytes {
     Bytes::from(vec![byte; len])
 }
 
-/// Lengths where trees go wrong, and ordinary ones.
+/// Returns a random length, which is either ordinary or likely to expose bugs in trees.
 pub(super) fn random_length(random: &mut Stream, longest: u64) -> usize {
     let length = match random.below(12) {
         0 => 0,
@@ -81,7 +82,7 @@ pub(super) fn random_length(random: &mut Stream, longest: u64) -> usize {
     length.min(longest) as usize
 }
 
-/// A key with a long common prefix, or a short one, or none.
+/// Returns a random key with a long, short or empty common prefix.
 pub(super) fn random_key(random: &mut Stream, count: u64) -> Bytes {
     let number = random.below(count);
     let mut key = match number % 5 {
@@ -127,7 +128,7 @@ pub(super) fn apply(model: &mut Model, batch: &[Change]) {
     }
 }
 
-/// The whole content, by a scan in steps.
+/// Returns the whole contents of an engine, scanning page by page.
 pub(super) fn content(
     engine: &mut dyn Engine,
     disk: &mut dyn Disk,

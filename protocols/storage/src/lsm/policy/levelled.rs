@@ -1,20 +1,22 @@
-//! Levelled compaction, as LevelDB made it known.
+//! Levelled compaction, as popularised by LevelDB.
 
 use super::{KeyRange, LevelLimit, RunShape, Shape, TableShape, Target, Task, TaskKind, merge_all};
 
-/// Levelled compaction: flushes gather in level 0; from level 1 on each level is one run, `growth` times as large as the
-/// one before. What is most over its bound is merged into the next level: of level 0 everything, since its runs overlap;
-/// of a deeper level the one table that overlaps the least of the next level for its size.
+/// The levelled compaction policy. Flushed runs accumulate in level 0. Every deeper level is a
+/// single run, `growth` times as large as the previous level. The level that is furthest over its
+/// limit is merged into the next. Level 0 is merged as a whole, because its runs overlap. In a
+/// deeper level, the policy picks the table that has the least overlap with the next level,
+/// relative to its own size.
 ///
-/// With T = `growth`, a byte is written about T/2 times for each level, a read looks into one table a level, and what is
-/// dead takes about 1/T of the space.
+/// With T = `growth`, each byte is written about T/2 times per level, a read searches one table per
+/// level, and dead data takes up about 1/T of the space.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Levelled {
-    /// At so many runs level 0 is merged into level 1.
+    /// The number of runs at which level 0 is merged into level 1.
     pub level0_runs: usize,
-    /// Bytes that level 1 may have.
+    /// The size limit of level 1, in bytes.
     pub base_bytes: u64,
-    /// How many times as much each further level may have.
+    /// The factor by which the size limit grows with each further level.
     pub growth: u64,
 }
 
@@ -29,7 +31,7 @@ impl Default for Levelled {
 }
 
 impl Levelled {
-    /// What to do next.
+    /// Returns the next compaction task, if any.
     pub fn pick(&self, shape: &Shape) -> Option<Task> {
         if !is_levelled(shape) {
             return merge_all(shape);
@@ -50,7 +52,8 @@ impl Levelled {
         }
     }
 
-    /// What a level may have: level 0 runs, the others bytes.
+    /// Returns a level's limit, which is a number of runs for level 0 and a number of bytes for
+    /// other levels.
     pub(super) fn limit(&self, level: u32) -> LevelLimit {
         match level {
             0 => LevelLimit::Runs(self.level0_runs as u64),
@@ -58,14 +61,15 @@ impl Levelled {
         }
     }
 
-    /// Bytes that a level may have.
+    /// Returns the size limit of a level, in bytes.
     fn bound(&self, level: u32) -> u64 {
         let growth = self.growth.max(2).saturating_pow(level - 1);
         self.base_bytes.saturating_mul(growth)
     }
 }
 
-/// Whether there is one run in each level from 1 on, in order. A directory that another policy has written may not be so.
+/// Returns whether the levels are in order and each level from 1 onwards is a single run. This may
+/// not hold for a directory written by another policy.
 fn is_levelled(shape: &Shape) -> bool {
     let levels = shape
         .runs
@@ -76,14 +80,15 @@ fn is_levelled(shape: &Shape) -> bool {
         .all(|(newer, older)| newer < older || (newer, older) == (0, 0))
 }
 
-/// All of level 0, and what it overlaps in level 1.
+/// Returns the task that merges all of level 0 with the tables that it overlaps in level 1.
 fn merge_fresh(shape: &Shape) -> Task {
     let fresh = shape.runs.iter().filter(|run| run.level == 0);
     let inputs: Vec<&TableShape> = fresh.flat_map(|run| &run.tables).collect();
     into_level(shape, &inputs, 1)
 }
 
-/// One table of `level`, and what it overlaps in the next.
+/// Returns a task that merges one table of `level` with the tables that it overlaps in the next
+/// level.
 fn merge_down(shape: &Shape, level: u32) -> Option<Task> {
     let run = run_of(shape, level)?;
     let next = run_of(shape, level + 1);
@@ -92,7 +97,7 @@ fn merge_down(shape: &Shape, level: u32) -> Option<Task> {
         let overlapped = tables.filter(|other| other.range.overlaps(&table.range));
         overlapped.map(|other| other.bytes).sum::<u64>()
     };
-    // The older table of two that are as good: so that all get their turn.
+    // Break ties in favour of the older table, so that every table is eventually compacted.
     let cost = |table: &&TableShape| {
         let share = u128::from(overlapped(table)) * 1000 / u128::from(table.bytes.max(1));
         (share, table.id)
@@ -101,8 +106,9 @@ fn merge_down(shape: &Shape, level: u32) -> Option<Task> {
     Some(into_level(shape, &[cheapest], level + 1))
 }
 
-/// Merges `inputs`, and what lies between their smallest and largest key in `level`, into `level`. What comes out may span
-/// gaps between the inputs, so it is all of that stretch that must take part.
+/// Returns the task that merges `inputs` into `level`. The task also includes every table in that
+/// level that lies between the inputs' smallest and largest keys, because the output may span gaps
+/// between the inputs.
 fn into_level(shape: &Shape, inputs: &[&TableShape], level: u32) -> Task {
     let ranges = inputs.iter().map(|table| table.range.clone());
     let hull = ranges.reduce(|hull: KeyRange, range| hull.hull(&range));
@@ -125,7 +131,8 @@ fn into_level(shape: &Shape, inputs: &[&TableShape], level: u32) -> Task {
     }
 }
 
-/// Whether tables can go to another level as they are: they overlap nothing, and have nothing to drop.
+/// Returns whether tables can move to another level without being rewritten. They must not overlap
+/// and must contain no tombstones to drop.
 fn can_move(tables: &[&TableShape]) -> bool {
     let mut sorted = tables.to_vec();
     sorted.sort_by(|a, b| a.range.smallest.cmp(&b.range.smallest));

@@ -1,8 +1,10 @@
-//! Compaction policies: which tables to merge next. Pure: a description of the runs in, a task out.
+//! Compaction policies, which choose the tables to merge next. A policy is a pure function from a
+//! description of the runs to a task.
 //!
-//! A *run* is a set of tables in key order without overlap: a search in it looks at one table. Runs are ordered by age: a
-//! version of a key in a newer run is newer than every version of it in an older one. Every flush adds a run, so without
-//! compaction a read would look into ever more of them, and what was overwritten or deleted would take space for ever.
+//! A *run* is a set of non-overlapping tables in key order, so a lookup reads only one of its
+//! tables. Runs are ordered by age, and a key's version in a newer run is newer than all of its
+//! versions in older runs. Every flush adds a run. Without compaction, reads would have to search
+//! more and more runs, and overwritten or deleted data would never be reclaimed.
 //!
 //! ```text
 //!   levelled                                      size-tiered
@@ -13,13 +15,16 @@
 //!   few runs, little space, many rewrites          few rewrites, more runs, up to twice the space
 //! ```
 //!
-//! There is no best policy: of reads, writes and space one pays for the other two (Athanassoulis and others, *Designing
-//! Access Methods: The RUM Conjecture*, EDBT 2016). [`simulate`](fn@simulate) measures a policy without any disk.
+//! No policy is best in every respect, because optimising two of reads, writes and space comes at
+//! the expense of the third (Athanassoulis et al., *Designing Access Methods: The RUM Conjecture*,
+//! EDBT 2016). [`simulate`](fn@simulate) measures a policy without using a disk.
 //!
 //! # Invariants
 //!
-//! - A task leaves the order by age as it is: what lies in age between two inputs and in keys overlaps them is an input.
-//! - A policy that has nothing to do says so until something is written: it never goes round in circles.
+//! - A task preserves the age order of the runs. If a table is between two inputs in age and
+//!   overlaps their keys, it must also be an input.
+//! - A policy that reports no work continues to do so until something is written, so compaction
+//!   never loops.
 
 mod levelled;
 mod simulate;
@@ -38,66 +43,66 @@ use bytes::Bytes;
 
 use super::TableId;
 
-/// A table as a policy sees it.
+/// The description of a table that compaction policies use.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TableShape {
-    /// Which.
+    /// The table's identifier.
     pub id: TableId,
-    /// Bytes of its file.
+    /// The size of the table's file, in bytes.
     pub bytes: u64,
-    /// Versions in it, range deletes too.
+    /// The number of versions in the table, including range deletes.
     pub entries: u64,
-    /// How many of them delete.
+    /// The number of entries that are deletes.
     pub tombstones: u64,
-    /// The keys it covers.
+    /// The range of keys that the table covers.
     pub range: KeyRange,
 }
 
-/// A sorted run: tables in key order without overlap.
+/// The description of a sorted run, which consists of non-overlapping tables in key order.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RunShape {
-    /// Its level: 0 for what was flushed.
+    /// The run's level. Newly flushed runs are in level 0.
     pub level: u32,
-    /// Its tables.
+    /// The run's tables.
     pub tables: Vec<TableShape>,
 }
 
 impl RunShape {
-    /// Bytes of its files.
+    /// Returns the total size of the run's files, in bytes.
     pub fn bytes(&self) -> u64 {
         self.tables.iter().map(|table| table.bytes).sum()
     }
 }
 
-/// The tree as a policy sees it: its runs, the newest first.
+/// The description of an LSM tree that compaction policies use.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Shape {
-    /// The runs.
+    /// The tree's runs, newest first.
     pub runs: Vec<RunShape>,
 }
 
-/// What to do next.
+/// A compaction task chosen by a policy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Task {
     /// The tables to merge.
     pub inputs: Vec<TableId>,
-    /// Where what comes of them goes.
+    /// The destination of the output tables.
     pub target: Target,
-    /// How: by rewriting, or by changing the manifest alone.
+    /// Whether the tables are rewritten or only moved in the manifest.
     pub kind: TaskKind,
 }
 
-/// Where the tables that come of a task go.
+/// The destination of a task's output tables.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Target {
-    /// Into the one run of a level.
+    /// The output joins the single run of the given level.
     Level(u32),
-    /// A run of their own, in the place of the oldest run of the inputs, with this level.
+    /// The output forms a new run at the given level, and takes the place of the oldest input run.
     Run(u32),
 }
 
 impl Target {
-    /// The level of what comes of it.
+    /// Returns the level of the output.
     pub fn level(self) -> u32 {
         match self {
             Self::Level(level) | Self::Run(level) => level,
@@ -105,32 +110,32 @@ impl Target {
     }
 }
 
-/// How a task is done.
+/// Whether a task merges its input tables or only moves them.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum TaskKind {
     /// The inputs are merged into new tables.
     Merge,
-    /// The inputs overlap nothing: they stay as they are and change their level.
+    /// The inputs overlap no other tables, so they move to another level without being rewritten.
     Move,
 }
 
-/// What a level may have before compaction is due.
+/// The size that a level can reach before compaction is due.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum LevelLimit {
-    /// So many runs.
+    /// A number of runs.
     Runs(u64),
-    /// So many bytes.
+    /// A number of bytes.
     Bytes(u64),
 }
 
 /// A compaction policy with its settings.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Policy {
-    /// One run in each level, each level some times as large as the one before.
+    /// Keeps one run per level, with each level a fixed factor larger than the previous one.
     Levelled(Levelled),
-    /// Runs of about the same size are merged.
+    /// Merges runs of similar size.
     Tiered(Tiered),
-    /// Nothing is ever merged: what the others are measured against.
+    /// Never merges. This is the baseline for comparing the other policies.
     Never,
 }
 
@@ -141,7 +146,7 @@ impl Default for Policy {
 }
 
 impl Policy {
-    /// Levels of a few kibibytes, for tests and simulated worlds.
+    /// Returns a levelled policy with levels of a few kibibytes, for tests and simulated worlds.
     pub fn tiny_levelled() -> Self {
         Self::Levelled(Levelled {
             level0_runs: 3,
@@ -150,7 +155,8 @@ impl Policy {
         })
     }
 
-    /// What to do next; `None`: nothing, until something is written.
+    /// Returns the next compaction task, or `None` if there is nothing to do until more data is
+    /// written.
     pub fn pick(&self, shape: &Shape) -> Option<Task> {
         match self {
             Self::Levelled(levelled) => levelled.pick(shape),
@@ -159,7 +165,7 @@ impl Policy {
         }
     }
 
-    /// What a level may have, where the policy has a bound for each level by itself.
+    /// Returns the size limit of a level, or `None` if the policy has no per-level limits.
     pub fn limit(&self, level: u32) -> Option<LevelLimit> {
         match self {
             Self::Levelled(levelled) => Some(levelled.limit(level)),
@@ -167,7 +173,7 @@ impl Policy {
         }
     }
 
-    /// Its name.
+    /// Returns the policy's name.
     pub fn name(&self) -> &'static str {
         match self {
             Self::Levelled(_) => "levelled",
@@ -177,7 +183,7 @@ impl Policy {
     }
 }
 
-/// The task that merges everything into one run.
+/// Returns the task that merges all tables into one run.
 pub(super) fn merge_all(shape: &Shape) -> Option<Task> {
     let inputs: Vec<_> = shape.runs.iter().flat_map(ids).collect();
     let level = shape.runs.iter().map(|run| run.level).max()?.max(1);
@@ -192,7 +198,7 @@ fn ids(run: &RunShape) -> impl Iterator<Item = TableId> {
     run.tables.iter().map(|table| table.id)
 }
 
-/// Something that stands in a run: the tree's tables, and a simulation's.
+/// A table in a run, either a real table of the tree or a simulated one.
 pub(super) trait InRun {
     fn id(&self) -> TableId;
     fn smallest(&self) -> &Bytes;
@@ -208,7 +214,8 @@ impl InRun for TableShape {
     }
 }
 
-/// Runs, newest first, as (level, tables) after a task: without its inputs, and with `tables` where its target is.
+/// Returns the runs after a task, newest first, as `(level, tables)` pairs. The task's inputs are
+/// removed, and `tables` are inserted at its target.
 pub(super) fn replace<T: InRun>(
     runs: Vec<(u32, Vec<T>)>,
     task: &Task,

@@ -1,11 +1,14 @@
-//! A policy at work on virtual writes: no disk, no bytes, only keys as numbers.
+//! A simulator that runs a compaction policy on virtual writes. Keys are plain numbers, and there
+//! is no disk or real data.
 //!
-//! A memtable is a set of keys, a table a sorted row of them, and a merge is a merge of rows: what is overwritten goes, as
-//! it does in the tree. So write, read and space amplification come out exactly, some million writes a second, and a
-//! policy can be judged before anything is built on it (`seedbed store simulate`).
+//! A memtable is a set of keys, and a table is a sorted list of keys. A merge combines such lists
+//! and drops overwritten keys, as in the real tree. This gives exact write, read and space
+//! amplification at a few million writes per second, so a policy can be evaluated before it is used
+//! (`seedbed store simulate`).
 //!
-//! Time is counted in bytes written by users. Background work may read and write so many bytes while users write one; where
-//! that is not enough, runs pile up, and at `stall_runs` of them the writer waits: a stall.
+//! Time is measured in bytes written by users. Background work may read and write a fixed number of
+//! bytes per user byte. If that is not enough, runs accumulate, and the writer stalls once there
+//! are `stall_runs` of them.
 
 use std::collections::BTreeMap;
 
@@ -15,41 +18,42 @@ use seedbed_sim::Stream;
 use super::{KeyRange, Policy, RangeEnd, RunShape, Shape, TableShape, Task, TaskKind, replace};
 use crate::lsm::TableId;
 
-/// Which keys are written.
+/// The distribution of the keys that are written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Pattern {
-    /// Each key as likely as the others.
+    /// All keys are equally likely.
     Uniform,
-    /// One after the other, and from the first again.
+    /// Keys are written in order, starting again from the first after the last.
     Sequential,
-    /// Four writes in five go to a fifth of the keys.
+    /// Four out of five writes go to one fifth of the keys.
     Skewed,
 }
 
-/// What to simulate.
+/// The parameters of a compaction simulation.
 #[derive(Clone, Copy, Debug)]
 pub struct SimulationOptions {
-    /// The policy.
+    /// The compaction policy.
     pub policy: Policy,
-    /// Writes to make.
+    /// The number of writes to perform.
     pub writes: u64,
-    /// Keys there are.
+    /// The number of distinct keys.
     pub keys: u64,
-    /// Which of them are written.
+    /// The distribution of the keys that are written.
     pub pattern: Pattern,
-    /// Of a thousand writes, so many delete.
+    /// The number of deletes per thousand writes.
     pub deletes_per_mille: u32,
-    /// Bytes of a key and its value in a table.
+    /// The size of a key and its value in a table, in bytes.
     pub entry_bytes: u64,
-    /// Bytes of a memtable.
+    /// The size of a memtable, in bytes.
     pub memtable_bytes: u64,
-    /// Bytes of a table that compaction writes.
+    /// The size of the tables that compaction writes, in bytes.
     pub table_bytes: u64,
-    /// At so many runs the writer waits.
+    /// The number of runs at which the writer stalls.
     pub stall_runs: usize,
-    /// Bytes that background work can read and write while users write a hundred.
+    /// The number of bytes that background work can read and write per hundred bytes written by
+    /// users.
     pub background_percent: u64,
-    /// Samples to take on the way.
+    /// The number of samples to take during the simulation.
     pub samples: u64,
 }
 
@@ -71,49 +75,49 @@ impl Default for SimulationOptions {
     }
 }
 
-/// How things stood at one moment. Amplification is in thousandths.
+/// The measurements at one point in a simulation. Amplification is given in thousandths.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Sample {
-    /// Writes so far.
+    /// The number of writes so far.
     pub writes: u64,
-    /// Bytes written to tables for each that users wrote; the log comes on top.
+    /// The bytes written to tables per byte written by users, excluding the log.
     pub write_amplification_per_mille: u64,
-    /// Runs that a read must look into: read amplification without filters.
+    /// The number of runs that a read must search, which is the read amplification without filters.
     pub runs: u64,
-    /// Bytes of tables for each byte of live keys and values.
+    /// The bytes stored in tables per byte of live keys and values.
     pub space_amplification_per_mille: u64,
-    /// Bytes of all tables.
+    /// The total size of all tables, in bytes.
     pub stored_bytes: u64,
-    /// Writes that had to wait so far.
+    /// The number of writes that have stalled so far.
     pub stalled_writes: u64,
 }
 
-/// What came of it.
+/// The results of a compaction simulation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Simulation {
-    /// At even distances, the last one at the end.
+    /// The samples, taken at regular intervals. The last is taken at the end.
     pub samples: Vec<Sample>,
-    /// Bytes that users wrote.
+    /// The number of bytes written by users.
     pub user_bytes: u64,
-    /// Bytes that flushes wrote.
+    /// The number of bytes written by flushes.
     pub flushed_bytes: u64,
-    /// Bytes that merges read.
+    /// The number of bytes read by merges.
     pub merge_read_bytes: u64,
-    /// Bytes that merges wrote.
+    /// The number of bytes written by merges.
     pub merge_written_bytes: u64,
-    /// Merges.
+    /// The number of merges.
     pub merges: u64,
-    /// Tables that changed their level as they were.
+    /// The number of tables moved to another level without being rewritten.
     pub moves: u64,
-    /// The longest time that one write waited, in bytes of background work.
+    /// The longest stall of a single write, measured in bytes of background work.
     pub longest_stall_bytes: u64,
-    /// The most runs there were at once.
+    /// The peak number of runs.
     pub runs_max: u64,
-    /// Bytes of tables in each level at the end, with the number of runs.
+    /// The final size in bytes and number of runs of each level.
     pub levels: BTreeMap<u32, (u64, u64)>,
 }
 
-/// A sorted row of keys, each doubled, and one more for a delete.
+/// A sorted list of keys. Each key is stored as `2 * key`, or as `2 * key + 1` for a delete.
 type Row = Vec<u64>;
 
 struct Simulator<'a> {
@@ -122,17 +126,17 @@ struct Simulator<'a> {
     shape: Shape,
     rows: BTreeMap<TableId, Row>,
     next_table: u64,
-    /// Whether each key lives.
+    /// Whether each key is live.
     lives: Vec<bool>,
     live: u64,
     stored_bytes: u64,
     stalled_writes: u64,
-    /// The task under way, and how much of it is yet to be paid for.
+    /// The task in progress, and the number of bytes of work that remain.
     under_way: Option<(Task, u64)>,
 }
 
-/// Runs a policy over virtual writes. The same options and stream give the same numbers. Takes some ten bytes of memory for
-/// each key.
+/// Simulates a policy on virtual writes. The same options and random stream always give the same
+/// results. The simulation uses about ten bytes of memory per key.
 pub fn simulate(options: &SimulationOptions, random: &mut Stream) -> Simulation {
     let mut simulator = Simulator {
         options,
@@ -188,7 +192,7 @@ impl Simulator<'_> {
         *lives = !deletes;
     }
 
-    /// Makes a run of a memtable: of the writes to one key the last is left.
+    /// Flushes a memtable to a new run, keeping only the last write to each key.
     fn flush(&mut self, memtable: &mut Vec<(u64, u64)>) {
         memtable.sort_unstable_by(|a, b| a.0.cmp(&b.0).then(b.1.cmp(&a.1)));
         memtable.dedup_by_key(|(key, _)| *key);
@@ -203,7 +207,7 @@ impl Simulator<'_> {
         self.result.runs_max = self.result.runs_max.max(self.shape.runs.len() as u64);
     }
 
-    /// The writer waits until there are few enough runs, or nothing that could be merged.
+    /// Stalls the writer until there are few enough runs or nothing more can be merged.
     fn stall(&mut self) {
         let mut waited = 0;
         while self.shape.runs.len() >= self.options.stall_runs {
@@ -228,7 +232,7 @@ impl Simulator<'_> {
         }
     }
 
-    /// Background work of so many bytes.
+    /// Performs `bytes` bytes of background work.
     fn work(&mut self, bytes: u64) {
         self.begin();
         let Some((_, left)) = &mut self.under_way else {
@@ -242,7 +246,7 @@ impl Simulator<'_> {
         }
     }
 
-    /// Bytes to read and to write, as far as one knows before.
+    /// Estimates the number of bytes that a task will read and write.
     fn cost(&self, task: &Task) -> u64 {
         let entries = task.inputs.iter().map(|id| self.rows[id].len() as u64);
         match task.kind {
@@ -274,7 +278,7 @@ impl Simulator<'_> {
         let is_input = |table: &&TableShape| task.inputs.contains(&table.id);
         let mut merged = Row::new();
         let mut read = 0;
-        // The oldest first, each newer one on top of it.
+        // Start with the oldest run, and overlay each newer one.
         for run in self.shape.runs.iter().rev() {
             let inputs = run.tables.iter().filter(is_input);
             let newer: Row = inputs
@@ -351,7 +355,7 @@ impl Simulator<'_> {
     }
 }
 
-/// What is seen where `newer` lies on top of `older`.
+/// Merges two sorted lists, with entries in `newer` overriding those in `older`.
 fn overlay(older: &Row, newer: &Row) -> Row {
     let mut out = Vec::with_capacity(older.len() + newer.len());
     let (mut i, mut j) = (0, 0);

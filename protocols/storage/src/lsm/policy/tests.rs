@@ -53,7 +53,7 @@ fn level_0_goes_down_whole_with_all_that_lies_between_its_keys() {
             ],
         ),
     ]);
-    // Table 2 overlaps neither, but what comes of the two may span it.
+    // Table 2 overlaps neither input, but their merged output may span it.
     assert_eq!(
         picked(LEVELLED.pick(&shape)),
         (vec![1, 2, 8, 9], Target::Level(1), TaskKind::Merge)
@@ -209,7 +209,7 @@ fn small(policy: Policy) -> SimulationOptions {
     }
 }
 
-/// Levels of 256 KiB, 2.5 MiB and so on under 5.8 MB of live data.
+/// Returns a policy with levels of 256 KiB, 2.5 MiB and so on, for 5.8 MB of live data.
 fn levelled() -> Policy {
     Policy::Levelled(Levelled {
         base_bytes: 256 << 10,

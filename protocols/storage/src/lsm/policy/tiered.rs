@@ -1,22 +1,26 @@
-//! Size-tiered compaction, as Bigtable and Cassandra do it.
+//! Size-tiered compaction, as used by Bigtable and Cassandra.
 
 use super::{RunShape, Shape, Target, Task, TaskKind, ids};
 
-/// Size-tiered compaction: as soon as `runs_min` neighbours in age are of about the same size, they are merged into one
-/// run. A byte is written once for each tier, that is about log(data / memtable) to the base `runs_min` times; but a read
-/// looks into all runs, and a merge of everything needs as much space again.
+/// The size-tiered compaction policy. As soon as `runs_min` runs that are adjacent in age have
+/// similar sizes, they are merged into one run. Each byte is written once per tier, or about
+/// log(data / memtable) times, where the base of the logarithm is `runs_min`. The trade-off is that
+/// a read searches all runs, and a full merge temporarily doubles the space used.
 ///
-/// Only neighbours in age are merged, as in RocksDB's universal compaction, since the order of runs stands for the order of
-/// versions. (Cassandra keeps a timestamp with each cell and merges any runs of one size.)
+/// As in RocksDB's universal compaction, only runs that are adjacent in age are merged, because the
+/// order of runs determines the order of versions. Cassandra stores a timestamp with each cell and
+/// can merge any runs of similar size.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Tiered {
-    /// Runs that are merged at once, at least.
+    /// The minimum number of runs that are merged at once.
     pub runs_min: usize,
-    /// A run is "of about the same size" as those newer than it if it is no larger than their sum by so many hundredths.
+    /// The percentage by which a run may exceed the total size of the newer runs and still count as
+    /// similar in size.
     pub ratio_percent: u64,
-    /// When all but the oldest run have so many hundredths of its bytes, everything is merged: the bound on dead space.
+    /// The threshold for merging all runs, which limits dead space. It is the total size of the
+    /// newer runs as a percentage of the size of the oldest run.
     pub space_percent: u64,
-    /// More runs than this are merged whatever their sizes.
+    /// The maximum number of runs. Above this limit, runs are merged regardless of their sizes.
     pub runs_max: usize,
 }
 
@@ -32,7 +36,7 @@ impl Default for Tiered {
 }
 
 impl Tiered {
-    /// What to do next.
+    /// Returns the next compaction task, if any.
     pub fn pick(&self, shape: &Shape) -> Option<Task> {
         let runs = &shape.runs;
         let runs_min = self.runs_min.max(2);
@@ -56,7 +60,7 @@ impl Tiered {
         (surplus > 0).then(|| merge(&runs[..count]))
     }
 
-    /// How many runs from the first on are of about the same size.
+    /// Returns the number of leading runs that are similar in size.
     fn similar(&self, sizes: &[u64]) -> usize {
         let mut sum = 0_u64;
         for (count, &size) in sizes.iter().enumerate() {

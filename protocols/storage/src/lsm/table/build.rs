@@ -1,4 +1,4 @@
-//! Writing a table, from its first entry to its footer.
+//! The writer for sorted tables.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, FileHandle, OpenMode};
@@ -14,7 +14,8 @@ use super::{Footer, KeyRange, Properties, RangeEnd, TABLE_KIND, Table};
 use crate::frame::file_header;
 use crate::{EngineError, Planted};
 
-/// A table that is being written. Entries come in the order of their keys, versions of one key newest first.
+/// A table that is being written. Entries must be added in key order, with the newest version of
+/// each key first.
 #[derive(Clone, Debug)]
 pub(crate) struct TableBuilder {
     id: TableId,
@@ -26,20 +27,21 @@ pub(crate) struct TableBuilder {
     bloom_bits_per_key: u32,
     planted: Planted,
     block: BlockBuilder,
-    /// The last key of the data block that was finished last, whose separator waits for the next key; and its length.
+    /// The last key and the length of the most recently finished data block. The block's separator
+    /// cannot be computed until the next key is known.
     waiting: Option<(Vec<u8>, u64)>,
     index: IndexBuilder,
     hashes: Vec<KeyHash>,
     properties: Properties,
-    /// Bytes that are not yet in the file.
+    /// The bytes that have not yet been written to the file.
     buffer: Vec<u8>,
-    /// Bytes that are.
+    /// The number of bytes written to the file.
     written: u64,
     scratch: Vec<u8>,
 }
 
 impl TableBuilder {
-    /// Makes the file.
+    /// Creates the table's file.
     pub(crate) fn new(
         disk: &mut dyn Disk,
         name: String,
@@ -80,12 +82,12 @@ impl TableBuilder {
         self.file
     }
 
-    /// Bytes so far, in the file or on their way.
+    /// Returns the table's size so far, including buffered bytes.
     pub(crate) fn file_bytes(&self) -> u64 {
         self.written + (self.buffer.len() + self.block.content_bytes()) as u64
     }
 
-    /// Adds an entry. `None` is a tombstone.
+    /// Adds an entry. A `value` of `None` is a tombstone.
     pub(crate) fn add(
         &mut self,
         disk: &mut dyn Disk,
@@ -119,8 +121,8 @@ impl TableBuilder {
         Ok(())
     }
 
-    /// Finishes the table with what of the range deletes is its part. When this returns, the file is durable and its name
-    /// is not: sync the directory.
+    /// Finishes the table, adding its share of the range deletes. The file's contents are durable
+    /// on return, but its directory entry is not durable until the caller syncs the directory.
     pub(crate) fn finish(
         mut self,
         disk: &mut dyn Disk,
@@ -149,7 +151,7 @@ impl TableBuilder {
         let mut lengths = [0; 4];
         let parts = [&filter[..], &encoded, &index, &properties];
         for (length, part) in lengths.iter_mut().zip(parts) {
-            // A filter is noise, which can't be packed.
+            // A filter consists of random bits and cannot be compressed.
             let compression = match part.as_ptr() == filter.as_ptr() {
                 true => Compression::None,
                 false => self.compression,
@@ -183,7 +185,7 @@ impl TableBuilder {
         Ok((table, self.written))
     }
 
-    /// Widens what the properties say by the range deletes.
+    /// Extends the table's properties to cover the range deletes.
     fn cover(&mut self, tombstones: &Tombstones) {
         for fragment in tombstones.iter() {
             let range = KeyRange {

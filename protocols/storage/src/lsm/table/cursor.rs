@@ -1,4 +1,5 @@
-//! Walking the tables of a sorted run, block by block, upwards and downwards.
+//! Cursors that iterate over the tables of a sorted run, block by block, in ascending or descending
+//! order.
 
 use std::sync::Arc;
 
@@ -11,7 +12,8 @@ use super::super::{ReadCounts, Sequence};
 use super::Table;
 use crate::EngineError;
 
-/// What reading blocks needs: the disk, the cache before it, and where to count.
+/// The context for reading blocks, which consists of the disk, the block cache and the read
+/// statistics.
 pub(crate) struct Reader<'a> {
     pub(crate) disk: &'a mut dyn Disk,
     pub(crate) cache: &'a mut BlockCache,
@@ -19,7 +21,7 @@ pub(crate) struct Reader<'a> {
 }
 
 impl Reader<'_> {
-    /// A data block, from the cache if it is there.
+    /// Returns a data block, from the cache if possible.
     #[inline]
     pub(crate) fn block(&mut self, table: &Table, index: usize) -> Result<Block, EngineError> {
         if let Some(block) = self.cache.get(table.id, index) {
@@ -36,16 +38,17 @@ impl Reader<'_> {
     }
 }
 
-/// How an ascent gets its blocks.
+/// The way in which an ascending cursor reads its blocks.
 #[derive(Clone, Debug)]
 pub(crate) enum Stepping {
-    /// One at a time, through the cache.
+    /// Reads one block at a time, through the cache.
     Cached,
-    /// Many at once, past the cache: for who reads everything once.
+    /// Reads many blocks at once and bypasses the cache. This suits readers that scan everything
+    /// once.
     Ahead(Ahead),
 }
 
-/// A stretch of a table that was read in one go.
+/// A read-ahead buffer that holds part of a table.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Ahead {
     transfer_bytes: usize,
@@ -54,7 +57,7 @@ pub(crate) struct Ahead {
 }
 
 impl Stepping {
-    /// Reads of about this many bytes.
+    /// Returns the read-ahead mode with reads of approximately `transfer_bytes`.
     pub(crate) fn ahead(transfer_bytes: usize) -> Self {
         Self::Ahead(Ahead {
             transfer_bytes,
@@ -82,7 +85,7 @@ impl Stepping {
         }
     }
 
-    /// Another table begins.
+    /// Clears the read-ahead buffer when the cursor moves to another table.
     fn reset(&mut self) {
         if let Self::Ahead(ahead) = self {
             ahead.begin = 0;
@@ -92,7 +95,7 @@ impl Stepping {
 }
 
 impl Ahead {
-    /// Reads from the block `index` of `table` on.
+    /// Fills the buffer, starting at the block `index` of `table`.
     fn read(
         &mut self,
         reader: &mut Reader<'_>,
@@ -112,10 +115,10 @@ impl Ahead {
     }
 }
 
-/// The tables of one sorted run, in key order and without overlap.
+/// The non-overlapping tables of one sorted run, in key order.
 pub(crate) type Tables = Arc<[Arc<Table>]>;
 
-/// Walks a run upwards, entry by entry.
+/// A cursor over a run's entries in ascending order.
 #[derive(Clone, Debug)]
 pub(crate) struct RunAscent {
     tables: Tables,
@@ -126,7 +129,8 @@ pub(crate) struct RunAscent {
 }
 
 impl RunAscent {
-    /// At the first entry whose key is not less than `from`; at the first of all for `None`.
+    /// Creates a cursor at the first entry whose key is not less than `from`, or at the first entry
+    /// if `from` is `None`.
     pub(crate) fn new(
         tables: Tables,
         from: Option<&[u8]>,
@@ -157,41 +161,41 @@ impl RunAscent {
         Ok(run)
     }
 
-    /// The key it stands at; `None` past the last.
+    /// Returns the current key, or `None` after the last entry.
     #[inline]
     pub(crate) fn key(&self) -> Option<&[u8]> {
         self.ascent.as_ref().map(|ascent| &ascent.key[..])
     }
 
-    /// The entry it stands at.
+    /// Returns the current entry.
     #[inline]
     fn entry(&self) -> Option<(&Block, &Entry)> {
         let ascent = self.ascent.as_ref()?;
         Some((&ascent.block, ascent.entry()?))
     }
 
-    /// The sequence number of the entry it stands at.
+    /// Returns the sequence number of the current entry.
     #[inline]
     pub(crate) fn sequence(&self) -> Sequence {
         self.entry()
             .map_or(Sequence(0), |(_, entry)| entry.sequence)
     }
 
-    /// The value it stands at; `None` for a tombstone.
+    /// Returns the current value, or `None` for a tombstone.
     #[inline]
     pub(crate) fn value(&self) -> Option<Bytes> {
         let (block, entry) = self.entry()?;
         entry.value.clone().map(|range| block.slice(range))
     }
 
-    /// The same, borrowed.
+    /// Returns the current value as a borrowed slice, or `None` for a tombstone.
     #[inline]
     pub(crate) fn value_bytes(&self) -> Option<&[u8]> {
         let (block, entry) = self.entry()?;
         entry.value.clone().map(|range| block.bytes(range))
     }
 
-    /// On to the next entry.
+    /// Moves to the next entry.
     #[inline]
     pub(crate) fn advance(&mut self, reader: &mut Reader<'_>) -> Result<(), EngineError> {
         let Some(ascent) = &mut self.ascent else {
@@ -206,7 +210,7 @@ impl RunAscent {
         self.leave_finished(reader)
     }
 
-    /// Goes on to the next block or table as long as there is no entry where it stands.
+    /// Moves on through blocks and tables until the cursor is at an entry or at the end.
     fn leave_finished(&mut self, reader: &mut Reader<'_>) -> Result<(), EngineError> {
         while self
             .ascent
@@ -219,7 +223,7 @@ impl RunAscent {
         Ok(())
     }
 
-    /// Opens the block it stands at, or the first of the next table that has one.
+    /// Opens the current block, or the first block of the next table that has data blocks.
     fn open(&mut self, reader: &mut Reader<'_>) -> Result<(), EngineError> {
         let key = self
             .ascent
@@ -241,18 +245,20 @@ impl RunAscent {
     }
 }
 
-/// Walks a run downwards, entry by entry.
+/// A cursor over a run's entries in descending order.
 #[derive(Clone, Debug)]
 pub(crate) struct RunDescent {
     tables: Tables,
-    /// How many tables, and of the last of them how many blocks, are left: the one it stands in included.
+    /// The number of tables that remain, including the current one. `blocks_left` is the
+    /// corresponding count of blocks in the current table.
     tables_left: usize,
     blocks_left: usize,
     descent: Option<Descent>,
 }
 
 impl RunDescent {
-    /// At the last entry whose key is less than `to`; at the last of all for `None`.
+    /// Creates a cursor at the last entry whose key is less than `to`, or at the last entry if `to`
+    /// is `None`.
     pub(crate) fn new(
         tables: Tables,
         to: Option<&[u8]>,
@@ -277,25 +283,25 @@ impl RunDescent {
         Ok(run)
     }
 
-    /// The key it stands at; `None` before the first.
+    /// Returns the current key, or `None` before the first entry.
     pub(crate) fn key(&self) -> Option<&[u8]> {
         self.descent.as_ref()?.entry().map(|(key, _)| key)
     }
 
-    /// The sequence number of the entry it stands at.
+    /// Returns the sequence number of the current entry.
     pub(crate) fn sequence(&self) -> Sequence {
         let entry = self.descent.as_ref().and_then(Descent::entry);
         entry.map_or(Sequence(0), |(_, entry)| entry.sequence)
     }
 
-    /// The value it stands at; `None` for a tombstone.
+    /// Returns the current value, or `None` for a tombstone.
     pub(crate) fn value(&self) -> Option<Bytes> {
         let descent = self.descent.as_ref()?;
         let range = descent.entry()?.1.value.clone()?;
         Some(descent.block.slice(range))
     }
 
-    /// On to the entry before.
+    /// Moves to the previous entry.
     pub(crate) fn advance(&mut self, reader: &mut Reader<'_>) -> Result<(), EngineError> {
         let Some(descent) = &mut self.descent else {
             return Ok(());
@@ -311,7 +317,7 @@ impl RunDescent {
         Ok(())
     }
 
-    /// Opens the last block that is left and has an entry less than `to`.
+    /// Opens the last remaining block that has a key less than `to`.
     fn open(&mut self, to: Option<&[u8]>, reader: &mut Reader<'_>) -> Result<(), EngineError> {
         self.descent = None;
         while let Some(last) = self.tables_left.checked_sub(1) {

@@ -1,7 +1,8 @@
-//! The sparse index: one key for each data block.
+//! The sparse index of a table, which has one key per data block.
 //!
-//! In memory it is laid out for searching: what all keys have in common is kept once, and of the rest of each key the
-//! first eight bytes are a number in a row of numbers, so that most steps of a search look at nothing else.
+//! The in-memory layout is optimised for searching. The prefix common to all keys is stored once,
+//! and the next eight bytes of each key are stored in an array of integers. Most steps of a search
+//! access only that array.
 
 use std::cmp::Ordering;
 
@@ -13,18 +14,18 @@ use super::can_be_sealed;
 use crate::frame::FILE_HEADER_BYTES;
 use crate::keyed::head_of;
 
-/// Separators and extents of the data blocks of a table.
+/// The separator keys and extents of a table's data blocks.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Index {
-    /// What all separators begin with.
+    /// The prefix common to all separators.
     prefix: Vec<u8>,
-    /// The rest of each, one after the other.
+    /// The concatenated suffixes of the separators.
     rests: Vec<u8>,
-    /// Where each ends in `rests`.
+    /// The end offset of each suffix in `rests`.
     rest_ends: Vec<u32>,
-    /// The first eight bytes of each rest.
+    /// The first eight bytes of each suffix.
     heads: Vec<u64>,
-    /// Where each data block ends in the file.
+    /// The end offset of each data block in the file.
     block_ends: Vec<u64>,
 }
 
@@ -33,7 +34,7 @@ impl Index {
         self.block_ends.len()
     }
 
-    /// Where a data block begins and ends in the file.
+    /// Returns the start and end offsets of a data block in the file.
     pub(super) fn extent(&self, index: usize) -> (u64, u64) {
         let begin = match index.checked_sub(1) {
             Some(before) => self.block_ends[before],
@@ -42,7 +43,8 @@ impl Index {
         (begin, self.block_ends[index])
     }
 
-    /// The first data block whose separator is not less than `key`: the first that may have the key or one after it.
+    /// Returns the first data block whose separator is not less than `key`. This is the first block
+    /// that may contain `key` or a later key.
     #[inline]
     pub(super) fn seek(&self, key: &[u8]) -> usize {
         let most = key.len().min(self.prefix.len());
@@ -87,7 +89,7 @@ impl Index {
         self.prefix.len() + self.rests.len() + self.block_ends.len() * (4 + 8 + 8)
     }
 
-    /// An index of these separators, each with the length of its data block.
+    /// Builds an index from separators, each paired with the length of its data block.
     fn new(separators: &[(Vec<u8>, u64)]) -> Option<Self> {
         let mut index = Self::default();
         if let (Some((first, _)), Some((last, _))) = (separators.first(), separators.last()) {
@@ -105,7 +107,8 @@ impl Index {
         Some(index)
     }
 
-    /// Reads an index whose data blocks must end at `data_end`; `None` if it is not well formed. No bytes: no blocks.
+    /// Decodes an index whose data blocks must end at `data_end`, or returns `None` if it is
+    /// malformed. Empty content means that there are no blocks.
     pub(super) fn decode(content: Bytes, data_end: u64) -> Option<Self> {
         let mut separators: Vec<(Vec<u8>, u64)> = Vec::new();
         if !content.is_empty() {
@@ -134,7 +137,7 @@ impl Index {
     }
 }
 
-/// Separators as a table is written.
+/// A builder that collects separators while a table is being written.
 #[derive(Clone, Debug)]
 pub(super) struct IndexBuilder {
     block: BlockBuilder,
@@ -149,7 +152,7 @@ impl IndexBuilder {
         }
     }
 
-    /// Adds a data block of this length, sealed, behind which `separator` stands.
+    /// Adds a data block, given its sealed length and the separator that follows it.
     pub(super) fn add(&mut self, separator: &[u8], sealed_bytes: u64) {
         let mut value = Vec::with_capacity(4);
         varint::push(sealed_bytes, &mut value);
@@ -157,7 +160,7 @@ impl IndexBuilder {
         self.is_empty = false;
     }
 
-    /// The content of the index block.
+    /// Returns the contents of the index block.
     pub(super) fn finish(&mut self) -> Bytes {
         if self.is_empty {
             return Bytes::new();
@@ -166,10 +169,12 @@ impl IndexBuilder {
     }
 }
 
-/// The shortest key that is not less than `last` and less than `next`, which is greater; `last` itself where it is equal.
+/// Returns a short key that is at least `last` and less than `next`. If the two keys are equal,
+/// returns `last`.
 pub(super) fn separator<'a>(last: &'a [u8], next: &'a [u8]) -> &'a [u8] {
     let common = common_prefix(last, next);
-    // One byte more of the next key is greater than the last key, and less than the next unless it is all of it.
+    // Take the common prefix plus one more byte of `next`. The result is greater than `last`, and
+    // is also less than `next` unless it is the whole of `next`.
     if common + 1 < next.len() && common + 1 < last.len() {
         return &next[..=common];
     }

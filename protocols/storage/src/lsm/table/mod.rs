@@ -1,18 +1,18 @@
-//! Sorted tables: files of entries in key order, written once and never changed.
+//! Sorted tables, which are immutable files of entries in key order.
 //!
-//! # The bytes
+//! # File format
 //!
-//! Numbers are little-endian; CRC is CRC-32 (IEEE). The header has the form of [`frame`]'s files,
-//! so an unknown version can be refused by its name.
+//! Numbers are little-endian, and the CRC is CRC-32 (IEEE). The header has the same format as in
+//! [`frame`] files, so an unknown version can be identified and rejected.
 //!
 //! ```text
 //! ┌───────────────┐ 0        header, 16 bytes: magic "seedblst" · version u32 · CRC of the two
 //! │ header        │
-//! ├───────────────┤ 16       sealed block = payload · tag u8 (0 plain, 1 LZ4) · length when unpacked u32 · CRC u32
+//! ├───────────────┤ 16       sealed block = payload · tag u8 (0 plain, 1 LZ4) · uncompressed length u32 · CRC u32
 //! │ data block 0  │            The CRC covers payload, tag and length, and then the table's number and the block's offset
-//! │ data block 1  │            (8 bytes each, not stored): a block that landed elsewhere is no block.
+//! │ data block 1  │            (8 bytes each, not stored), so a misplaced block is invalid.
 //! │ …             │
-//! ├───────────────┤          filter: a Bloom filter over all keys; empty if the option says so
+//! ├───────────────┤          filter: a Bloom filter over all keys; empty if filters are disabled
 //! │ filter        │          tombstones: the range deletes
 //! │ tombstones    │          index: a block whose keys are separators: no less than the last key of a data block, less than
 //! │ index         │            the first of the next; the value of each is the data block's length (varint)
@@ -22,8 +22,9 @@
 //! └───────────────┘          version u32 · CRC u32 · magic "seedblst"
 //! ```
 //!
-//! Opening a table reads its header, its footer, and everything between the last data block and the footer, which stays in
-//! memory. A reader of one key asks the filter, then the index, and then reads one data block.
+//! Opening a table reads its header, its footer, and the metadata between the last data block and
+//! the footer. The metadata is kept in memory. A point lookup checks the filter, searches the index
+//! and then reads one data block.
 
 mod build;
 mod cursor;
@@ -52,25 +53,25 @@ use crate::{EngineError, Planted};
 use index::Index;
 use sealed::{SEAL_BYTES, Seal};
 
-/// What the header of a table says.
+/// The header fields that identify a table file.
 pub const TABLE_KIND: FileKind = FileKind {
     magic: *b"seedblst",
     version: 1,
     name: "a sorted table of an LSM tree",
 };
 
-/// Bytes at the end of the file.
+/// The size of the footer, in bytes.
 pub(super) const FOOTER_BYTES: usize = 56;
 
-/// A sorted table that is open. Shared between versions of the tree and between forks of the engine.
+/// An open sorted table. It is shared between versions of the tree and between forks of the engine.
 #[derive(Debug)]
 pub(super) struct Table {
     pub(super) id: TableId,
     pub(super) name: Arc<str>,
     pub(super) file: FileHandle,
-    /// Bytes of the file.
+    /// The size of the file, in bytes.
     pub(super) file_bytes: u64,
-    /// The checksum in its footer, which the manifest repeats.
+    /// The checksum in the table's footer, which is also stored in the manifest.
     pub(super) footer_crc: u32,
     pub(super) properties: Properties,
     pub(super) tombstones: Tombstones,
@@ -79,12 +80,13 @@ pub(super) struct Table {
     pub(super) planted: Planted,
 }
 
-/// Where the parts behind the data blocks are.
+/// The footer of a table, which locates the metadata that follows the data blocks.
 #[derive(Clone, Copy, Debug)]
 struct Footer {
     id: TableId,
     filter_at: u64,
-    /// Of the filter, the tombstones, the index and the properties, which stand one after the other.
+    /// The lengths of the filter, the tombstones, the index and the properties, which are stored
+    /// consecutively.
     lengths: [u32; 4],
 }
 
@@ -103,7 +105,7 @@ impl Footer {
         out
     }
 
-    /// Reads a footer that ends a file of this length.
+    /// Decodes the footer of a file that is `file_bytes` long.
     fn decode(footer: &[u8; FOOTER_BYTES], file_bytes: u64, checks: bool) -> Option<Self> {
         let number =
             |at: usize| u64::from_le_bytes(footer[at..at + 8].try_into().expect("eight bytes"));
@@ -120,7 +122,7 @@ impl Footer {
             filter_at: number(8),
             lengths: [short(16), short(20), short(24), short(28)],
         };
-        // Lengths are bounded by the file before anything of that size is allocated.
+        // Check the lengths against the file's size before using them to allocate memory.
         let tail: u64 = read.lengths.iter().map(|&length| u64::from(length)).sum();
         let fits = read.filter_at >= FILE_HEADER_BYTES
             && read.filter_at.checked_add(tail)? == file_bytes.checked_sub(FOOTER_BYTES as u64)?;
@@ -128,7 +130,7 @@ impl Footer {
     }
 }
 
-/// What a table is expected to be, from the manifest.
+/// The expected identity of a table, as recorded in the manifest.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Expected {
     pub(super) id: TableId,
@@ -137,7 +139,7 @@ pub(super) struct Expected {
 }
 
 impl Expected {
-    /// What a table says of itself, where no manifest does.
+    /// Reads a table's identity from its own footer, for use when there is no manifest.
     pub(super) fn by_footer(disk: &mut dyn Disk, name: &str) -> Result<Self, EngineError> {
         let file = disk.open(name, OpenMode::Existing)?;
         let file_bytes = disk.len(file)?;
@@ -156,7 +158,7 @@ impl Expected {
 }
 
 impl Table {
-    /// Opens the table of this name, which must be what the manifest says it is.
+    /// Opens the table `name`, and checks that it matches its manifest entry.
     pub(super) fn open(
         disk: &mut dyn Disk,
         name: &str,
@@ -219,7 +221,7 @@ impl Table {
         })
     }
 
-    /// The keys it covers, by entries and by range deletes.
+    /// Returns the range of keys covered by the table's entries and range deletes.
     pub(super) fn range(&self) -> &KeyRange {
         &self.properties.range
     }
@@ -228,12 +230,13 @@ impl Table {
         self.index.block_count()
     }
 
-    /// Bits of its filter for each entry.
+    /// Returns the memory used by the table's filter, in bytes.
     pub(super) fn filter_bytes(&self) -> usize {
         self.filter.as_ref().map_or(0, Filter::memory_bytes)
     }
 
-    /// Whether its filter says that a key may be in it; without a filter it may.
+    /// Returns whether the table may contain a key, according to its filter. Always returns `true`
+    /// if there is no filter.
     pub(super) fn may_contain(&self, hash: KeyHash) -> bool {
         self.filter
             .as_ref()
@@ -244,7 +247,7 @@ impl Table {
         self.filter.is_some()
     }
 
-    /// Bytes it takes in memory.
+    /// Returns the memory used by the open table, in bytes.
     pub(super) fn memory_bytes(&self) -> usize {
         size_of::<Self>()
             + self.filter_bytes()
@@ -254,7 +257,7 @@ impl Table {
             + self.properties.range.largest.len()
     }
 
-    /// The newest version of `key` that is no newer than `most`.
+    /// Returns the newest version of `key` that is no newer than `most`.
     pub(super) fn get(
         &self,
         reader: &mut Reader<'_>,
@@ -300,7 +303,7 @@ impl Table {
         self.unseal_block(&sealed.into(), index)
     }
 
-    /// Takes what was read at the place of a data block for one.
+    /// Verifies and decodes the bytes that were read for a data block.
     fn unseal_block(&self, sealed: &Bytes, index: usize) -> Result<Block, EngineError> {
         let (offset, _) = self.index.extent(index);
         let seal = Seal {
@@ -314,29 +317,29 @@ impl Table {
         Block::new(content).map_err(|_| self.malformed(index))
     }
 
-    /// The error that a block, though its checksum is right, is not well formed.
+    /// Returns the error for a block that has a valid checksum but is malformed.
     pub(super) fn malformed(&self, index: usize) -> EngineError {
         let (offset, _) = self.index.extent(index);
         corrupt(&self.name, offset, "a block is malformed")
     }
 
-    /// The separator behind a data block.
+    /// Returns the separator key that follows a data block.
     pub(super) fn separator(&self, index: usize) -> Vec<u8> {
         self.index.separator(index)
     }
 
-    /// Where a data block begins and ends in the file.
+    /// Returns the start and end offsets of a data block in the file.
     pub(super) fn extent(&self, index: usize) -> (u64, u64) {
         self.index.extent(index)
     }
 
-    /// The error that this table holds what was never written there.
+    /// Returns the error that reports corruption in this table.
     pub(super) fn corrupt(&self, at: u64, what: &str) -> EngineError {
         corrupt(&self.name, at, what)
     }
 }
 
-/// What is behind the data blocks.
+/// The metadata that follows a table's data blocks.
 struct Parts {
     filter: Option<Filter>,
     tombstones: Tombstones,
@@ -345,7 +348,8 @@ struct Parts {
 }
 
 impl Parts {
-    /// Takes them apart; or says where the tail is not what it should be.
+    /// Verifies and decodes the metadata blocks. An error gives the offset and a description of the
+    /// damage.
     fn unseal(
         tail: &Bytes,
         footer: &Footer,
@@ -383,7 +387,7 @@ impl Parts {
     }
 }
 
-/// Whether what is so long can be a sealed block at all.
+/// Returns whether `bytes` is at least the minimum size of a sealed block.
 fn can_be_sealed(bytes: u64) -> bool {
     bytes >= SEAL_BYTES as u64
 }

@@ -1,39 +1,40 @@
-//! What is known of a table without reading its data blocks.
+//! Table properties, which summarise a table without requiring its data blocks to be read.
 //!
 //! ```text
-//!   entries · tombstones · smallest sequence · greatest · bytes of keys and values · flags (1: the largest key is not
-//!   within) · length of the smallest key · smallest key · length of the largest key · largest key          (varints)
+//!   entries · tombstones · smallest sequence · greatest · bytes of keys and values · flags (1: the largest key is
+//!   excluded) · length of the smallest key · smallest key · length of the largest key · largest key          (varints)
 //! ```
 
 use bytes::Bytes;
 
 use super::super::{Sequence, varint};
 
-/// From the smallest key to the largest, of a table.
+/// The range of keys that a table covers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyRange {
     /// The smallest key.
     pub smallest: Bytes,
     /// The largest key.
     pub largest: Bytes,
-    /// Where the range ends.
+    /// The kind of upper bound.
     pub end: RangeEnd,
 }
 
-/// Where a [`KeyRange`] ends.
+/// The kind of upper bound of a [`KeyRange`].
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum RangeEnd {
-    /// The largest key is within.
+    /// The range includes the largest key.
     #[default]
     Inclusive,
-    /// The largest key is not within: a range delete ends there.
+    /// The range excludes the largest key, which is the end of a range delete.
     Exclusive,
-    /// It has no end: a range delete goes past the last key, and the largest key says nothing.
+    /// The range has no upper bound because it contains an unbounded range delete. The largest key
+    /// is meaningless.
     Unbounded,
 }
 
 impl KeyRange {
-    /// Whether all of it stands before `key`.
+    /// Returns whether the whole range is before `key`.
     #[inline]
     pub fn is_before(&self, key: &[u8]) -> bool {
         match self.end {
@@ -43,25 +44,25 @@ impl KeyRange {
         }
     }
 
-    /// Whether `key` is within.
+    /// Returns whether the range contains `key`.
     #[inline]
     pub fn contains(&self, key: &[u8]) -> bool {
         *self.smallest <= *key && !self.is_before(key)
     }
 
-    /// Whether there are keys in both.
+    /// Returns whether the two ranges have any keys in common.
     pub fn overlaps(&self, other: &Self) -> bool {
         !self.is_before(&other.smallest) && !other.is_before(&self.smallest)
     }
 
-    /// The least range over both.
+    /// Returns the smallest range that covers both ranges.
     pub fn hull(&self, other: &Self) -> Self {
         let smallest = self.smallest.clone().min(other.smallest.clone());
         let (largest, end) = match (self.end, other.end) {
             (RangeEnd::Unbounded, _) | (_, RangeEnd::Unbounded) => {
                 (Bytes::new(), RangeEnd::Unbounded)
             }
-            // An inclusive end reaches further than an exclusive one at the same key.
+            // An inclusive bound extends further than an exclusive bound at the same key.
             (a, b) => {
                 let rank = |end| u8::from(end == RangeEnd::Inclusive);
                 let (key, rank) = (&self.largest, rank(a)).max((&other.largest, rank(b)));
@@ -81,20 +82,20 @@ impl KeyRange {
     }
 }
 
-/// See the [module](self).
+/// The properties of a table. See the [module](self) documentation.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(crate) struct Properties {
-    /// Versions, tombstones included.
+    /// The number of versions, including tombstones.
     pub(crate) entries: u64,
-    /// Tombstones of single keys.
+    /// The number of single-key tombstones.
     pub(crate) tombstones: u64,
-    /// The least sequence number of its entries and range deletes.
+    /// The lowest sequence number of the table's entries and range deletes.
     pub(crate) oldest: Sequence,
-    /// The greatest.
+    /// The highest sequence number of the table's entries and range deletes.
     pub(crate) newest: Sequence,
-    /// Bytes of keys and values.
+    /// The total size of the keys and values, in bytes.
     pub(crate) raw_bytes: u64,
-    /// The keys it covers.
+    /// The range of keys that the table covers.
     pub(crate) range: KeyRange,
 }
 

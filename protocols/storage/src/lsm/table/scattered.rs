@@ -1,7 +1,9 @@
-//! The blocks of a table whose index or footer is damaged: found one after the other, by their checksums.
+//! Recovery of the blocks of a table whose index or footer is damaged. The blocks are found
+//! sequentially by their checksums.
 //!
-//! A sealed block does not say at its beginning how long it is, but at its end; so every place where one could end is tried, and few of
-//! them look like an end. Behind a block that is damaged itself nothing is found: then two places of one table are.
+//! A sealed block records its length at its end, not at its start. The search therefore tries every
+//! possible end position, although few positions look like a valid trailer. Blocks that follow a
+//! damaged block cannot be found, but this happens only if the table is damaged in two places.
 
 use bytes::Bytes;
 
@@ -10,22 +12,23 @@ use super::super::tombstones::Tombstones;
 use super::sealed::Seal;
 use crate::frame::FILE_HEADER_BYTES;
 
-/// Sealed blocks behind the data blocks: the filter, the range deletes, the index, the properties.
+/// The number of sealed blocks after the data blocks. They hold the filter, the range deletes, the
+/// index and the properties.
 const BEHIND_DATA: usize = 4;
 
-/// What was found of a table.
+/// The data recovered from a damaged table.
 #[derive(Debug)]
 pub(in crate::lsm) struct Scattered {
-    /// The contents of data blocks, in their order.
+    /// The contents of the data blocks, in order.
     pub(in crate::lsm) blocks: Vec<Bytes>,
-    /// The range deletes; `None`: they were not found.
+    /// The range deletes, or `None` if they were not found.
     pub(in crate::lsm) tombstones: Option<Tombstones>,
-    /// Where the first block is that was not found.
+    /// The offset of the first block that was not found.
     pub(in crate::lsm) end: u64,
 }
 
 impl Scattered {
-    /// Finds the blocks of a file, whose footer was cut off.
+    /// Finds the blocks in the contents of a file whose footer has been removed.
     pub(in crate::lsm) fn find(file: &Bytes, id: TableId) -> Self {
         let mut at = FILE_HEADER_BYTES as usize;
         let mut blocks = Vec::new();
@@ -41,7 +44,8 @@ impl Scattered {
             at += bytes;
             blocks.push(content);
         }
-        // Short of the end some of those behind the data may be among them, and nobody can tell which.
+        // If the search stopped early, the last blocks found may include metadata blocks, which
+        // cannot be distinguished from data blocks.
         let behind = blocks.split_off(blocks.len().saturating_sub(BEHIND_DATA));
         let is_whole = at >= file.len() && behind.len() == BEHIND_DATA;
         Self {

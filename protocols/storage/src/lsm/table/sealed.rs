@@ -1,19 +1,21 @@
-//! Sealed blocks: packed or not, and with a checksum that knows where they belong.
+//! Sealed blocks, which are optionally compressed and have a checksum that also covers their
+//! location in the table.
 
 use bytes::Bytes;
 
 use super::super::TableId;
 use super::super::options::Compression;
 
-/// Bytes behind the payload.
+/// The size of the trailer that follows the payload, in bytes.
 pub(super) const SEAL_BYTES: usize = 9;
-/// The longest block, unpacked: one entry of the longest key and value, and what goes with them.
+/// The maximum uncompressed size of a block, which allows for one entry with the longest key and
+/// value, plus overhead.
 const CONTENT_BYTES_MAX: usize = 1 << 30;
 
 const TAG_PLAIN: u8 = 0;
 const TAG_LZ4: u8 = 1;
 
-/// Where a sealed block belongs.
+/// The location of a sealed block, which is included in the block's checksum.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Seal {
     pub(super) id: TableId,
@@ -22,8 +24,8 @@ pub(super) struct Seal {
 }
 
 impl Seal {
-    /// Pushes `content`, sealed, to `out`. It is packed where that saves an eighth at least. `scratch` is kept for its
-    /// capacity.
+    /// Appends `content` to `out` as a sealed block, compressing it if that saves at least an
+    /// eighth. `scratch` is a reusable buffer.
     pub(super) fn push(
         self,
         content: &[u8],
@@ -52,7 +54,8 @@ impl Seal {
         out.extend_from_slice(&crc.to_le_bytes());
     }
 
-    /// The content of a sealed block, or what is wrong with it.
+    /// Verifies a sealed block and returns its contents. An error describes what is wrong with the
+    /// block.
     pub(super) fn open(self, sealed: &Bytes) -> Result<Bytes, &'static str> {
         let (covered, crc) = sealed
             .split_last_chunk::<4>()
@@ -65,7 +68,8 @@ impl Seal {
         let length = u32::from_le_bytes(trailer[1..].try_into().expect("four bytes")) as usize;
         match trailer[0] {
             TAG_PLAIN if length == payload.len() => Ok(sealed.slice(..length)),
-            // LZ4 can't pack more than 255 to 1, so the length is bounded before anything is allocated.
+            // LZ4 cannot compress by more than 255 to 1, so the length can be checked before
+            // anything is allocated.
             TAG_LZ4 if length <= CONTENT_BYTES_MAX && length / 256 <= payload.len() => {
                 let mut content = vec![0; length];
                 let unpacked = lz4_flex::block::decompress_into(payload, &mut content);
@@ -78,12 +82,12 @@ impl Seal {
         }
     }
 
-    /// The first sealed block that `rest` begins with: its length, and its content.
+    /// Finds the sealed block at the start of `rest`, and returns its length and contents.
     pub(super) fn find_end(self, rest: &Bytes) -> Option<(usize, Bytes)> {
         let could_end = |payload: usize| {
             let length = u32::from_le_bytes(rest[payload + 1..payload + 5].try_into().ok()?);
             let length = length as usize;
-            // What is packed is shorter than it was, by 255 to 1 at most.
+            // A compressed payload is shorter than the original, by a factor of at most 255.
             let can_be = match rest[payload] {
                 TAG_PLAIN => length == payload,
                 TAG_LZ4 => payload < length && length / 256 <= payload,
@@ -107,7 +111,8 @@ impl Seal {
     }
 }
 
-/// Packs `content` into `scratch`; how long it is, if it is worth it.
+/// Compresses `content` into `scratch`, and returns the compressed length if the saving is
+/// worthwhile.
 fn pack(content: &[u8], scratch: &mut Vec<u8>) -> Option<usize> {
     let most = lz4_flex::block::get_maximum_output_size(content.len());
     if scratch.len() < most {

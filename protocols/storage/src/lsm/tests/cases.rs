@@ -1,4 +1,4 @@
-//! Nasty cases by name.
+//! Named edge cases for the LSM tree.
 
 use seedbed_sim::{DiskConfig, DiskFault, DiskFaultKind, FaultId, FilePattern, NodeId};
 
@@ -6,7 +6,8 @@ use super::*;
 use crate::lsm::policy::{Levelled, Policy};
 use crate::{KEY_BYTES_MAX, Recovery};
 
-/// Does nothing until it is told to: big memtables, no compaction.
+/// Returns options with unlimited memtables and no compaction, so that background work happens only
+/// on request.
 pub(super) fn by_hand() -> EngineOptions {
     let lsm = LsmOptions {
         memtable_bytes: u64::MAX,
@@ -86,7 +87,7 @@ pub(super) fn flush(engine: &mut LsmEngine, disk: &mut dyn Disk) {
     engine.verify(disk).unwrap();
 }
 
-/// Merges the runs `from..to`, the newest being 0, into one at `level`.
+/// Merges a range of runs into one run at `level`. The newest run has index 0.
 pub(super) fn merge(
     engine: &mut LsmEngine,
     disk: &mut dyn Disk,
@@ -241,7 +242,7 @@ fn a_snapshot_is_held_through_flush_compaction_and_file_deletion() {
     put(&mut engine, disk, "a", "1");
     put(&mut engine, disk, "b", "1");
     let snapshot = engine.snapshot();
-    // The first page of a scan before, the second after everything has changed its place.
+    // Read the first page of a scan now, and the second after all the data has moved.
     let mut page = Vec::new();
     let all = Bounds::default();
     let resume = engine
@@ -423,7 +424,8 @@ fn crafted_false_positives_of_the_filter_are_answered_by_the_blocks() {
         engine.put(disk, key.clone(), key).unwrap();
     }
     flush(&mut engine, disk);
-    // Keys between, before and behind those that are there, which the filter does not deny.
+    // Find absent keys that pass the filter and that sort before, between and after the existing
+    // keys.
     let table = engine.version.tables().next().unwrap().clone();
     let crafted: Vec<String> = (0..2000)
         .map(|i| format!("key{:03}x{i}", i % 201))

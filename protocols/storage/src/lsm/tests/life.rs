@@ -1,4 +1,5 @@
-//! A tree that is opened, damaged, poisoned, filled and shipped: what is promised of it over its life.
+//! Tests of an LSM tree's guarantees for opening, corruption, poisoning, size limits and log
+//! shipping.
 
 use super::cases::*;
 use super::*;
@@ -137,7 +138,7 @@ fn a_salvage_leaves_out_what_is_damaged_and_keeps_the_rest() {
         put(&mut engine, &mut disk, key, "in the log");
         engine.sync(&mut disk).unwrap();
     }
-    // The footer of the newer table, and the first batch of the log.
+    // Corrupt the footer of the newer table and the first batch of the log.
     let (table, log) = (table_name(&engine, 0), engine.wal.frames.name().to_owned());
     let at = disk.bytes_of(&table).len() - 20;
     disk.bytes_of(&table)[at] ^= 1;
@@ -212,7 +213,8 @@ fn one_flipped_bit_in_any_byte_of_any_file_gives_the_right_answer_or_an_error() 
             }
         }
     }
-    // The mark at the end of the log, which no later frame vouches for.
+    // Damage to the marker at the end of the log is tolerated, because no later frame proves that
+    // the marker was durable.
     assert_eq!((right, tolerated), (20, 20));
     assert!(refused > 500, "{refused}");
 }
@@ -348,7 +350,8 @@ fn logs_are_shipped_as_long_as_they_are_kept() {
             expected
         );
     }
-    // Opened without: they go, and who asks for them is told.
+    // If the engine is reopened with log retention disabled, the retained logs are removed, and
+    // requesting them returns an error.
     let (mut engine, _) = open(&mut disk, &tiny());
     let refused = engine.log_since(&mut disk, Lsn(0), 1000).unwrap_err();
     assert!(matches!(refused, EngineError::LogGone { .. }), "{refused}");

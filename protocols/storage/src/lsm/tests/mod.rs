@@ -1,8 +1,8 @@
-//! What an LSM tree must do besides what every engine must.
+//! Tests specific to the LSM tree, in addition to those that all engines share.
 //!
-//! - `cases`: nasty cases by name.
-//! - `life`: opening, damage, poison, bounds and shipping.
-//! - `planted`: bugs that are found otherwise.
+//! - `cases`: named edge cases.
+//! - `life`: opening, corruption, poisoning, limits and log shipping.
+//! - `planted`: planted bugs that need their own tests to be detected.
 
 mod cases;
 mod life;

@@ -1,4 +1,5 @@
-//! Bugs that a comparison with a map finds, each with the test that finds it.
+//! Planted bugs that can be detected by comparing the tree with a reference map, and the tests that
+//! detect them.
 
 use std::collections::BTreeMap;
 
@@ -9,13 +10,14 @@ use crate::lsm::policy::{Levelled, Policy};
 
 type Model = BTreeMap<Bytes, Bytes>;
 
-/// Runs a tree beside a map, with snapshots; says where they differ first.
+/// Runs the same operations, including snapshots, on a tree and on a map, and reports the first
+/// difference.
 fn compare(planted: Planted, seed: u64) -> Result<(), String> {
     let mut random = Stream::named(Seed(seed), "planted");
     let mut disk = SimDisk::new(DiskConfig::instant());
     let mut options = tiny();
     options.planted = planted;
-    // Many levels of little each.
+    // Use many small levels.
     options.lsm.table_bytes = 500;
     options.lsm.policy = Policy::Levelled(Levelled {
         level0_runs: 2,
@@ -43,7 +45,8 @@ fn compare(planted: Planted, seed: u64) -> Result<(), String> {
         }
         engine.write(&mut disk, &[change]).unwrap();
         engine.maintain(&mut disk, 500).unwrap();
-        // None at first: a snapshot holds back every tombstone that is newer than it.
+        // Take no snapshots at first, because a snapshot prevents all newer tombstones from being
+        // dropped.
         if step >= 200 && random.below(20) == 0 {
             snapshots.push((engine.snapshot(), model.clone()));
         }

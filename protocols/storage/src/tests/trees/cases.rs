@@ -1,4 +1,4 @@
-//! Nasty cases by name.
+//! Tests of specific edge cases.
 
 use seedbed_sim::{OpenMode, Seed};
 
@@ -9,7 +9,7 @@ use crate::frame::FILE_HEADER_BYTES;
 use crate::pages::{CELL_BYTES_MAX, KEY_INLINE_BYTES, PAGE_BYTES};
 use crate::tests::poke::Poke;
 
-/// A tree on a disk of its own, with room for everything in memory.
+/// A tree on its own disk, with enough memory to hold all of its pages.
 pub(super) struct Tree {
     kind: EngineKind,
     options: EngineOptions,
@@ -48,7 +48,8 @@ impl Tree {
         self.write(&[Change::Delete(key)]);
     }
 
-    /// Verifies, and compares all that there is, both ways; then again after a reopen.
+    /// Verifies the tree and compares its contents with the model, scanning both forwards and
+    /// backwards. Repeats the checks after reopening the tree.
     pub(super) fn check(&mut self) {
         for _ in 0..2 {
             self.engine.verify(&mut self.disk).unwrap();
@@ -106,7 +107,7 @@ fn one_insert_may_need_a_three_way_split() {
         assert_eq!(tree.count(PageKind::Leaf), 3);
         assert_eq!(tree.shape().height, 2);
         tree.check();
-        // And a larger value in the place of a small one.
+        // Also replace a small value with a larger one.
         let [mut page, mut cow] = Tree::both();
         for tree in [&mut page, &mut cow] {
             for number in 1..4 {
@@ -119,13 +120,15 @@ fn one_insert_may_need_a_three_way_split() {
     }
 }
 
-/// Groups of three rows that fill a page, whose first two keys differ only far behind; separators between groups are short.
+/// Returns the key of one row in a group. Each group has three rows, which fill a page. A group's
+/// first two keys differ only after a long common prefix, whereas separators between groups are
+/// short.
 fn grouped_key(group: u64, last: &str) -> Bytes {
     let far = if last == "z" { "" } else { &"x".repeat(500) };
     Bytes::from(format!("k{group:04}{far}{last}"))
 }
 
-/// A tree of two levels, whose root has no room for a long separator.
+/// Returns a two-level tree whose root has no room for a long separator.
 fn with_a_full_root(kind: EngineKind) -> Tree {
     let mut tree = Tree::new(kind, options(2000, 1 << 24));
     for group in 0..306 {
@@ -154,7 +157,8 @@ fn a_delete_may_split_ancestors() {
         let root = tree.shape().root;
         tree.delete(grouped_key(100, "1"));
         assert_eq!(tree.shape().height, 2);
-        // The leaf has one short row left and shares with its sibling: they part between two keys that are alike for long.
+        // The leaf is left with one short row and rebalances with its sibling. The new split falls
+        // between two keys with a long common prefix.
         tree.delete(grouped_key(100, "2"));
         assert_eq!(tree.shape().height, 3, "the tree grows by a delete");
         assert_ne!(tree.shape().root, root);
@@ -193,7 +197,7 @@ fn values_about_the_size_of_a_cell_of_a_page_and_of_a_chain() {
         assert!(tree.count(PageKind::Overflow) > 20);
         tree.check();
         for number in 1..=number {
-            // One byte more, one byte less, nothing.
+            // Make the value one byte longer, one byte shorter, and empty.
             let len = tree.model[&key(number)].len();
             for len in [len + 1, len - 1, 0] {
                 tree.put(key(number), bytes(len, 9));
@@ -221,7 +225,7 @@ fn empty_all_ones_and_the_longest_keys() {
             tree.put(bytes(length, 0xff), bytes(700, 2));
             tree.put(bytes(length, 0), bytes(700, 2));
         }
-        // Alike but for the last of 64 KiB: separators go on elsewhere too.
+        // These 64 KiB keys differ only in the last byte, so the separators also need chains.
         for last in 0..20 {
             let mut longest = vec![b'm'; KEY_BYTES_MAX];
             longest[KEY_BYTES_MAX - 1] = last;
@@ -292,7 +296,8 @@ fn deletes_give_pages_back_and_they_are_used_again() {
         }
         fill(&mut tree);
         let again = tree.shape().page_count;
-        // A copy-on-write tree needs the old pages besides the new ones until the deletes are committed.
+        // A copy-on-write tree needs both the old and the new pages until the deletes are
+        // committed.
         let most = if tree.kind == EngineKind::Cow {
             2 * pages
         } else {
@@ -342,7 +347,7 @@ fn a_bulk_load_fills_pages_as_it_is_told_and_is_all_or_nothing() {
         tree.check();
         let refused = load(&mut tree, &mut rows(1));
         assert_eq!(refused, Err(EngineError::BulkLoad("an empty engine")));
-        // It goes on as any tree.
+        // The tree then works like any other.
         for number in 0..300 {
             tree.put(key(number * 13), bytes(400, 1));
             tree.delete(key(number * 17));
@@ -361,7 +366,7 @@ fn a_batch_may_be_longer_than_the_pool_and_than_a_frame_of_images() {
     for kind in TREES {
         let mut tree = Tree::new(kind, options(4, 1 << 30));
         let put = |number: u64| Change::Put(key(number), bytes(2000, number as u8));
-        // Some 6 MiB of page images, in two parts.
+        // This batch produces about 6 MiB of page images, in two parts.
         tree.write(&(0..3000).map(put).collect::<Vec<_>>());
         tree.check();
         tree.write(&[Change::DeleteRange {
@@ -388,7 +393,7 @@ fn a_batch_longer_than_a_frame_is_refused_by_the_page_tree_and_changes_nothing()
     tree.check();
 }
 
-/// What the pages hold, as text.
+/// Returns a text dump of the tree's pages.
 fn pages_of(tree: &mut Tree) -> Vec<String> {
     let mut lines = Vec::new();
     tree.engine
@@ -426,7 +431,8 @@ fn redo_makes_the_pages_as_they_were() {
     tree.check();
 }
 
-/// A tree whose leaf was changed after a checkpoint and written once more; then the power goes in the middle of the page.
+/// Returns a tree with a torn page. The leaf was changed after a checkpoint, and the power failed
+/// while it was being rewritten.
 fn with_a_torn_page(full_page_images: bool) -> Tree {
     let mut settings = options(100, 1);
     settings.btree.full_page_images = full_page_images;
@@ -434,7 +440,7 @@ fn with_a_torn_page(full_page_images: bool) -> Tree {
     for number in 0..30 {
         tree.put(key(number), bytes(60, 1));
     }
-    // Checkpoints until nothing is left to do: the log is short, the page is in the file.
+    // Run checkpoints until no work is left, so that the log is short and the page is in the file.
     while !tree
         .engine
         .maintain(&mut tree.disk, u64::MAX)
@@ -448,7 +454,7 @@ fn with_a_torn_page(full_page_images: bool) -> Tree {
         tree.put(key(number), bytes(60, 2));
     }
     tree.engine.sync(&mut tree.disk).unwrap();
-    // The page as it is now goes to the file, but only its second half gets there.
+    // Write the current page to the file, but let only its second half reach the disk.
     let mut copy = tree.disk.clone();
     let (mut engine, _) = BTreeEngine::open(&mut copy, &tree.options).unwrap();
     engine.checkpoint(&mut copy).unwrap();
@@ -504,7 +510,7 @@ fn files_of_other_versions_and_programs_are_refused_by_name() {
         let magic = change(0, b'S');
         assert!(magic.contains("in another format"), "{magic}");
     }
-    // A segment of the log.
+    // Now do the same with a segment of the log.
     let mut tree = Tree::new(EngineKind::BTree, options(4, 4000));
     let name = "engine.redo-0000000000000000";
     let mut file = tree.disk.bytes_of(name);
@@ -589,7 +595,8 @@ fn a_page_is_in_the_log_once_for_each_checkpoint() {
     assert!(after_checkpoint > first + 50, "{costs:?}");
 }
 
-/// Several segments are removed at once, and a loss of power may undo the removal of the oldest alone.
+/// Checks that an old log segment is removed again if it reappears. Several segments are removed at
+/// once, and a power loss may undo the removal of only the oldest.
 #[test]
 fn an_old_segment_of_the_log_that_comes_back_is_removed_again() {
     let mut with_log = options(30, 2000);
@@ -626,7 +633,7 @@ fn the_copy_on_write_tree_notices_that_its_newest_meta_page_is_gone() {
     assert!(refused.to_string().contains("was durable"), "{refused}");
 }
 
-/// The bytes of all files, one after the other.
+/// Returns the name and length of every file.
 fn files(disk: &mut SimDisk) -> Vec<(String, u64)> {
     let names = disk.list().unwrap();
     let len = |name: String| {
@@ -656,7 +663,7 @@ fn one_flipped_bit_in_any_byte_gives_the_right_answer_or_an_error() {
         let mut refused = 0;
         for (name, len) in files(&mut tree.disk) {
             for at in 0..len as usize {
-                // One byte in three, and all of headers.
+                // Test every header byte and every third byte elsewhere.
                 if at % PAGE_BYTES >= 64 && at % 3 != 0 {
                     continue;
                 }
@@ -693,8 +700,9 @@ fn one_flipped_bit_in_any_byte_gives_the_right_answer_or_an_error() {
     }
 }
 
-/// The limit that the chapter on frames declares: damage to the last group of frames, whose mark is not durable, looks like
-/// a torn tail. Here the mark is in the file, so that only damage of the mark itself and of nothing else passes.
+/// Returns whether offset `at` is within the log's last durability mark. As the frame module
+/// documents, damage to the last group of frames looks like a torn tail if the group's mark is not
+/// durable. Here the mark is in the file, so only damage to the mark itself goes undetected.
 fn is_in_the_last_group(tree: &Tree, name: &str, at: usize) -> bool {
     let log = tree.shape().log;
     log.is_some_and(|log| name.contains("redo-") && at as u64 + 20 >= log.bytes)

@@ -1,9 +1,10 @@
-//! Every state a crash may leave, with checkpoints, evictions and commits on the way.
+//! Tests of every state that a crash can leave during checkpoints, evictions and commits.
 //!
-//! As in the crash test of all engines: at every operation of the disk, images of what a crash may leave are opened. The
-//! content must be what it was after the first i batches, for one i between the last that was acknowledged as durable and
-//! the last that was begun; every invariant must hold; the tree must go on working, and be opened once more. Recovery
-//! itself is cut short at its operations, and begun again.
+//! As in the crash test for all engines, possible crash images are opened at every disk operation.
+//! The contents must equal the state after the first i batches, for some i between the last batch
+//! acknowledged as durable and the last batch started. Every invariant must hold, and the tree must
+//! keep working and survive another reopen. Recovery itself is also interrupted at its disk
+//! operations and restarted.
 
 use std::ops::Range;
 
@@ -14,11 +15,12 @@ use seedbed_sim::{
 
 use super::*;
 
-/// How many states of one crash are looked at, and at how many operations recovery is cut short.
+/// The maximum number of disk states examined for each crash. It also limits the number of
+/// operations at which recovery is interrupted.
 const STATES_MAX: u64 = 6;
 const RECOVERIES_MAX: usize = 3;
 
-/// What is run.
+/// The configuration of a crash test.
 #[derive(Clone)]
 pub(super) struct Run {
     pub(super) kind: EngineKind,
@@ -41,7 +43,7 @@ impl Run {
         open(self.kind, disk, &self.options)
     }
 
-    /// Runs and checks one history for each seed. Returns how many images were opened.
+    /// Runs and checks one history for each seed. Returns the number of images that were opened.
     pub(super) fn check(&self, seeds: Range<u64>) -> Result<usize, Violation> {
         let mut images = 0;
         for seed in seeds {
@@ -57,12 +59,13 @@ impl Run {
     }
 }
 
-/// A run of a history: which states a crash may leave.
+/// A recorded run, from which the possible crash states are derived.
 #[derive(Default)]
 struct History {
-    /// The model after each number of batches.
+    /// The state of the model after each number of batches.
     states: Vec<Model>,
-    /// The disk before each operation on it, with the least and the most batches that may survive a crash there.
+    /// The disk before each disk operation, with the minimum and maximum number of batches that may
+    /// survive a crash at that point.
     boundaries: Vec<(SimDisk, usize, usize)>,
 }
 
@@ -142,7 +145,7 @@ impl History {
         Ok(history)
     }
 
-    /// Takes over the boundaries that the last step crossed.
+    /// Records the disk state before each disk operation that the last step performed.
     fn crossed(&mut self, disk: &mut RecordingDisk, durable: usize) {
         let begun = self.states.len() - 1;
         let crossed = disk.take_boundaries().into_iter();
@@ -150,7 +153,8 @@ impl History {
             .extend(crossed.map(|disk| (disk, durable, begun)));
     }
 
-    /// Opens images of every boundary. Returns how many there were.
+    /// Opens and checks crash images at every recorded disk operation. Returns the number of
+    /// images.
     fn check(&self, run: &Run, random: &mut Stream) -> Result<usize, Violation> {
         let mut images = 0;
         for (at, (disk, durable, begun)) in self.boundaries.iter().enumerate() {
@@ -182,7 +186,8 @@ impl History {
     }
 }
 
-/// Opens the tree on an image. Returns the disk before each operation of the recovery.
+/// Opens and checks the tree on a crash image. Returns the disk as it was before each operation of
+/// the recovery.
 fn check_image(run: &Run, image: SimDisk, legal: &[Model]) -> Result<Vec<SimDisk>, Violation> {
     let mut image = RecordingDisk::new(image);
     let mut engine = run.open(&mut image)?;
@@ -215,7 +220,8 @@ fn check_image(run: &Run, image: SimDisk, legal: &[Model]) -> Result<Vec<SimDisk
     Ok(recovering)
 }
 
-/// Few pages and many checkpoints; the last of them has no need to evict anything.
+/// Returns options with small pools and frequent checkpoints. The last pool is large enough to
+/// avoid evictions.
 pub(super) fn some_options() -> [EngineOptions; 3] {
     [options(3, 6000), options(8, 30_000), options(100, 12_000)]
 }
@@ -249,7 +255,8 @@ fn writes_that_are_durable_one_by_one_survive_one_by_one() {
     }
 }
 
-/// `cargo test --release -p seedbed-storage --lib -- --ignored trees_recover_from_a_million_images`
+/// Run this test with `cargo test --release -p seedbed-storage --lib -- --ignored
+/// trees_recover_from_a_million_images`.
 #[test]
 #[ignore = "a long run"]
 fn trees_recover_from_a_million_images() {
@@ -265,7 +272,8 @@ fn trees_recover_from_a_million_images() {
     }
 }
 
-/// The tests have teeth: where syncs lie, acknowledged writes are lost, and it is noticed.
+/// Checks that the crash tests are effective, by confirming that they detect the loss of
+/// acknowledged writes on a disk that falsely reports syncs.
 #[test]
 fn a_disk_that_lies_about_syncs_is_found_out() {
     for kind in TREES {

@@ -1,4 +1,5 @@
-//! Disks that are full, fail, or come back: nothing acknowledged is lost, nothing half-done is seen.
+//! Tests with disks that fill up, fail and recover. No acknowledged write may be lost, and no
+//! partial write may be visible.
 
 use seedbed_sim::{
     Chance, CrashImages, CrashPolicy, DiskFault, DiskFaultKind, FaultId, FilePattern, NodeId, Seed,
@@ -6,7 +7,7 @@ use seedbed_sim::{
 
 use super::*;
 
-/// Seeds from here on make every write durable at once.
+/// The seed threshold. Runs with this seed or a higher one make every write durable immediately.
 const EACH_WRITE_FROM: u64 = 1000;
 
 fn begin(disk: &mut SimDisk, kind: DiskFaultKind) {
@@ -19,7 +20,7 @@ fn begin(disk: &mut SimDisk, kind: DiskFaultKind) {
     disk.begin_fault(FaultId(1), &fault, now);
 }
 
-/// Opens what crashes may leave: the content must be one of those since the last that was durable.
+/// Opens possible crash images, and checks that each matches the last durable state or a later one.
 fn crashes(
     kind: EngineKind,
     disk: &SimDisk,
@@ -42,7 +43,8 @@ fn crashes(
     Ok(())
 }
 
-/// Writes until the fault is met, which must leave the content as it was; then lifts it, and goes on.
+/// Writes until the fault occurs, and checks that the contents are unchanged. Then clears the fault
+/// and continues.
 pub(super) fn meets(
     kind: EngineKind,
     planted: Planted,
@@ -88,7 +90,8 @@ pub(super) fn meets(
                 Err(EngineError::Disk(_)) => {
                     refused += 1;
                     if durability == Durability::EachWrite {
-                        // It is not there; but a crash may bring it back before anything else is written.
+                        // The failed batch is not visible, but a crash before the next write may
+                        // bring it back.
                         let mut failed = model.clone();
                         apply(&mut failed, &batch);
                         legal.push(failed);
@@ -165,7 +168,7 @@ fn reads_and_writes_that_fail_now_and_then_leave_everything_as_it_was() {
     }
 }
 
-/// What a batch has freed may have stopped waiting by the time the batch is taken back.
+/// Checks the rollback of failed batches, whose freed pages may already have become reusable.
 #[test]
 fn writes_that_are_durable_one_by_one_and_fail_now_and_then_leave_everything_as_it_was() {
     let sometimes = Chance {
@@ -208,8 +211,9 @@ fn after_a_failed_sync_every_call_is_refused_until_it_is_opened_again() {
     }
 }
 
-/// Right answers or errors, never wrong ones. (A page that the disk has *lost*, so that an older one with its own good
-/// checksum stands there, is not noticed: the chapters say so.)
+/// Checks that corrupt pages produce correct answers or errors, but never wrong answers. As the
+/// engines' documentation notes, a *lost* write goes undetected, because the older page still has a
+/// valid checksum.
 #[test]
 fn rotten_pages_give_the_right_answer_or_an_error() {
     for kind in TREES {
@@ -229,7 +233,7 @@ fn rotten_pages_give_the_right_answer_or_an_error() {
                 offset: None,
             };
             begin(&mut disk, rot);
-            // What is refused changes nothing.
+            // A rejected write changes nothing.
             for _ in 0..10 {
                 let batch = random_batch(&mut random, 60, 3000);
                 match engine.write(&mut disk, &batch) {

@@ -1,10 +1,11 @@
-//! Random operations, compared with a map; every invariant is verified all the time.
+//! Random operations, compared with a map, with every invariant verified throughout.
 
 use seedbed_sim::Seed;
 
 use super::*;
 
-/// Runs `steps` random operations on a tree under `options`, and compares.
+/// Runs `steps` random operations on a tree with `options`, and compares the results with the
+/// model.
 pub(super) fn run(
     kind: EngineKind,
     options: &EngineOptions,
@@ -39,7 +40,7 @@ pub(super) fn run(
                 }
             }
             4 => {
-                // A reopen keeps what was synced, and no snapshot.
+                // Reopening keeps synced writes but discards snapshots.
                 engine.sync(&mut disk).map_err(failed)?;
                 engine = open(kind, &mut disk, options).map_err(failed)?;
                 snapshots.clear();
@@ -85,7 +86,7 @@ pub(super) fn run(
     Ok(())
 }
 
-/// One page of a scan, either way, between random bounds.
+/// Checks one page of a scan between random bounds, in a random direction.
 fn scan_some(
     engine: &mut dyn Engine,
     disk: &mut dyn Disk,
@@ -136,7 +137,8 @@ fn trees_do_what_a_map_does_with_tiny_pools_and_rows_of_every_size() {
     }
 }
 
-/// `cargo test --release -p seedbed-storage --lib -- --ignored trees_do_what_a_map_does_a_million_times`
+/// Run this test with `cargo test --release -p seedbed-storage --lib -- --ignored
+/// trees_do_what_a_map_does_a_million_times`.
 #[test]
 #[ignore = "a long run"]
 fn trees_do_what_a_map_does_a_million_times() {

@@ -10,7 +10,8 @@ fn with(planted: Planted, options: EngineOptions) -> EngineOptions {
     EngineOptions { planted, ..options }
 }
 
-/// Some of the crash histories must catch it; without the bug they all pass.
+/// Asserts that at least one crash history catches the planted bug. Without the bug, all histories
+/// pass.
 fn crashes_catch(kind: EngineKind, planted: Planted) {
     let caught = some_options().into_iter().any(|options| {
         let run = Run::of(kind, with(planted, options));
@@ -19,7 +20,8 @@ fn crashes_catch(kind: EngineKind, planted: Planted) {
     assert!(caught, "{planted:?} in {kind}");
 }
 
-/// Some of the random operations must catch it; without the bug they all pass.
+/// Asserts that at least one run of random operations catches the planted bug. Without the bug, all
+/// runs pass.
 fn operations_catch(kind: EngineKind, planted: Planted) {
     let caught = (0..12).any(|seed| {
         let options = with(
@@ -51,7 +53,8 @@ fn planted_bug_a_log_that_is_dropped_before_the_meta_page_is_written_is_caught_b
     crashes_catch(EngineKind::BTree, Planted::TreeDropsLogEarly);
 }
 
-/// Where every page begins with its image, redo has no need of the LSN: the bug shows without images.
+/// Disables full-page images to expose the bug. If redo starts from a full image of every page, it
+/// does not need the page's LSN.
 #[test]
 fn planted_bug_redo_that_ignores_the_lsn_of_pages_is_caught_by_the_model() {
     let run = |planted: Planted, seed: u64| {

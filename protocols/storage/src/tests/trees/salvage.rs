@@ -1,4 +1,4 @@
-//! Damaged trees: what a salvage keeps.
+//! Tests of what a salvage recovers from a damaged tree.
 
 use seedbed_sim::{DiskError, Seed};
 
@@ -15,7 +15,7 @@ fn salvaging(options: &EngineOptions) -> EngineOptions {
     }
 }
 
-/// A tree with 400 rows in its file, and a leaf of it that is damaged, with its rows.
+/// Creates a tree with 400 rows in its file, and damages one of its leaves.
 fn with_a_damaged_leaf(kind: EngineKind) -> (SimDisk, EngineOptions, Model, u64) {
     let mut disk = instant_disk();
     let options = options(100, 20_000);
@@ -52,7 +52,8 @@ fn file_of(kind: EngineKind) -> &'static str {
     }
 }
 
-/// Opens, salvaging, and checks that it goes on as a tree like any other. Returns the rows that are left.
+/// Opens the tree in salvage mode and checks that it then works normally. Returns the surviving
+/// rows.
 fn salvage(
     kind: EngineKind,
     disk: &mut SimDisk,
@@ -168,7 +169,8 @@ fn a_salvage_that_crashes_at_any_operation_can_be_done_again() {
     }
 }
 
-/// Whatever byte is damaged, what is left was written once, and the tree is a tree.
+/// Checks that, whichever byte is damaged, every surviving row was really written and the tree is
+/// valid.
 #[test]
 fn a_salvage_invents_nothing_wherever_the_damage_is() {
     for kind in TREES {

@@ -1,4 +1,5 @@
-//! How long files are, and how much is written: what compaction and maintenance give back, and what a commit costs.
+//! Tests of file sizes and write volumes, covering the space that compaction and maintenance
+//! reclaim and the cost of a commit.
 
 use seedbed_sim::Seed;
 
@@ -44,7 +45,7 @@ fn compaction_moves_pages_of_the_copy_on_write_tree_to_the_beginning() {
     let snapshot = tree.engine.snapshot();
     let frozen = tree.model.clone();
     batches(&mut tree, 100);
-    // What a snapshot holds stays where it is.
+    // Compaction does not move pages that a snapshot holds.
     tree.engine.compact(&mut tree.disk).unwrap();
     let found = content(&mut *tree.engine, &mut tree.disk, Some(snapshot)).unwrap();
     assert_eq!(found, frozen);
@@ -60,14 +61,15 @@ fn compaction_moves_pages_of_the_copy_on_write_tree_to_the_beginning() {
         "{before:?}, {after:?}"
     );
     tree.check();
-    // Without free pages there is nothing more to be had; commits need a few.
+    // Compaction can reclaim only free pages, and commits need a few of them.
     tree.engine.compact(&mut tree.disk).unwrap();
     assert!(tree.shape().page_count * 4 < after.page_count * 5);
     tree.check();
 }
 
-/// A round of moves needs free pages for the way to each page, so that one alone left some at the end, and the file as long
-/// as it was.
+/// Checks that compaction moves every page away from the end of the file. Moving a page requires
+/// free pages for a copy of the path to it, so a single round of moves would leave some pages
+/// behind and would not shorten the file.
 #[test]
 fn compaction_of_a_tree_of_many_pages_leaves_none_of_them_at_the_end() {
     let mut tree = Tree::new(EngineKind::Cow, EngineOptions::default());
@@ -104,8 +106,9 @@ fn compaction_of_the_page_tree_makes_its_log_short() {
     tree.check();
 }
 
-/// The pages of a tree that was written in random order stand anywhere in a file that is twice too long. The way to those that
-/// move takes more free pages than are left over, and where a few stay behind, one is near the end.
+/// Checks compaction after random writes, which scatter the pages over a file twice the necessary
+/// size. Copying the paths to the moved pages takes more free pages than are available. If even a
+/// few pages are not moved, one of them will be near the end of the file.
 #[test]
 fn compaction_after_random_writes_leaves_no_page_at_the_end() {
     let mut tree = Tree::new(EngineKind::Cow, options(64, 1 << 20));
@@ -138,11 +141,12 @@ fn compaction_after_random_writes_leaves_no_page_at_the_end() {
     tree.check();
 }
 
-/// The list of free pages is long where pages here and there are free, and a commit writes only what has changed of it.
+/// Checks that a commit writes only the changed part of the free list, which is long when free
+/// pages are scattered.
 #[test]
 fn a_sync_of_one_row_writes_a_few_pages_though_thousands_are_free() {
     let mut tree = Tree::new(EngineKind::Cow, options(500, 1 << 20));
-    // Each value has a page of its own.
+    // Each value occupies its own page.
     let row = |number: u64, round: u64| Change::Put(key(number), bytes(4000, round as u8));
     for from in 0..60 {
         let batch: Vec<_> = (0..100).map(|n| row(100 * from + n, 0)).collect();
@@ -170,7 +174,8 @@ fn a_sync_of_one_row_writes_a_few_pages_though_thousands_are_free() {
     let pages = (tree.engine.stats().written_bytes - before) / count / PAGE_BYTES as u64;
     let free_pages = tree.shape().free_pages;
     assert!(free_pages > 2500, "{free_pages} pages are free");
-    // The value, the leaf, the root, the meta page, and one or two of the list, which has six at the least.
+    // The commit writes the value, the leaf, the root, the meta page, and one or two of the free
+    // list's six or more pages.
     assert!(pages <= 6, "a commit writes {pages} pages");
     tree.check();
 }
