@@ -7,21 +7,23 @@ use super::dot_store::{Causal, Change};
 use super::dots::Dots;
 use crate::versioning::{ActorId, Dot};
 
-/// A set whose removes take away the adds that they have seen (OR-set): for shopping carts, tags or
-/// the members of a group.
+/// An observed-remove set (OR-set), in which a remove cancels the adds that it has seen. It suits
+/// shopping carts, tags and group membership.
 ///
-/// If one replica removes an element while another one adds it, the element stays: *add wins*. That
-/// is also its anomaly. Who removes a member for good reason can find it back, because somebody
-/// added it again at the same time.
+/// If one replica removes an element while another adds it, the element stays (*add wins*). This
+/// rule is also the type's anomaly. A member that was deliberately removed can reappear because
+/// another user added it concurrently.
 ///
-/// It has no tombstones: a dot that the context contains, and that no element has, was removed
-/// (Bieniusa and others, "An optimized conflict-free replicated set", 2012). Its size is that of its
-/// elements, whatever was removed. [`TombstoneSet`](super::TombstoneSet) is the older design.
+/// The set has no tombstones. A dot that is in the context but belongs to no element has been
+/// removed (Bieniusa et al., "An optimized conflict-free replicated set", 2012). The set's size
+/// therefore depends on its current elements, regardless of how many were removed.
+/// [`TombstoneSet`](super::TombstoneSet) is the older design.
 ///
 /// The sets of Riak and Redis Enterprise and Akka's `ORSet` are of this type.
 pub type AddWinsSet = Causal<AddWinsElements>;
 
-/// The elements of an [`AddWinsSet`], each with the dots of the adds that no remove has seen.
+/// The elements of an [`AddWinsSet`]. Each element is stored with the dots of its adds that have
+/// not been cancelled by a remove.
 pub type AddWinsElements = DotMap<Dots<()>>;
 
 impl AddWinsSet {
@@ -30,19 +32,20 @@ impl AddWinsSet {
         self.update(actor, |elements, dot| elements.add(element, dot))
     }
 
-    /// Removes `element` at the replica `actor`, with all adds that the replica knows.
+    /// Removes `element` at the replica `actor`, cancelling all adds of the element that the
+    /// replica has seen.
     pub fn remove(&mut self, actor: ActorId, element: &[u8]) -> Self {
         self.update(actor, |elements, _| elements.remove_all(&[element]))
     }
 
-    /// The elements.
+    /// Returns the elements of the set.
     pub fn elements(&self) -> &AddWinsElements {
         &self.store
     }
 }
 
 impl AddWinsElements {
-    /// Whether it has the element.
+    /// Returns whether the set contains `element`.
     pub fn contains(&self, element: &[u8]) -> bool {
         self.get(element).is_some()
     }

@@ -1,4 +1,4 @@
-//! A counter that never falls below zero, although replicas decrement it independently.
+//! A counter that never drops below zero, even though replicas decrement it independently.
 
 use std::collections::BTreeMap;
 
@@ -8,9 +8,9 @@ use crate::versioning::{ActorId, VersionVector};
 
 /// A counter with a lower limit of zero, for tickets, stock or credit.
 ///
-/// Being allowed to decrement is a right, and rights are divided among the replicas in advance, as
-/// in escrow. An increment creates rights at its replica, a decrement uses them up, and a replica
-/// that has too few can be given some by another one:
+/// The rights to decrement are divided among the replicas in advance, as in escrow. An increment
+/// creates rights at its replica, and a decrement consumes them. A replica that has too few rights
+/// can receive some from another replica:
 ///
 /// ```text
 ///   replica 1                          replica 2
@@ -19,48 +19,49 @@ use crate::versioning::{ActorId, VersionVector};
 ///   decrement 6    ( 0 rights)         decrement 4        both at once, and the value is 0
 /// ```
 ///
-/// Its anomaly: a replica without rights refuses a decrement although the value is above zero, and
-/// rights are stuck at a replica that is down or cut off.
+/// The anomaly is that a replica without rights rejects a decrement even though the value is above
+/// zero. Rights held by a replica that is down or partitioned cannot be used.
 ///
-/// The design is that of Balegas and others, "Extending Eventually Consistent Cloud Databases for
-/// Enforcing Numeric Invariants" (2015). AntidoteDB has it.
+/// The design follows Balegas et al., "Extending Eventually Consistent Cloud Databases for
+/// Enforcing Numeric Invariants" (2015). AntidoteDB implements it.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct BoundedCounter {
-    /// The rights that one replica has given to another one, in total. Those given to itself are
-    /// its increments.
+    /// The total rights that each replica has given to each other replica. A replica's increments
+    /// are recorded as rights given to itself.
     given: BTreeMap<Transfer, u64>,
-    /// What each replica has decremented, in total.
+    /// The total amount that each replica has decremented.
     used: VersionVector,
 }
 
-/// Who gave rights to whom.
+/// The sender and the recipient of a transfer of rights.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Transfer {
     from: ActorId,
     to: ActorId,
 }
 
-/// A replica lacks the rights for a decrement or a transfer.
+/// The error returned when a replica has too few rights for a decrement or a transfer.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[error("replica {actor} has the right to {available} decrements, but needs {requested}")]
 pub struct InsufficientRights {
-    /// The replica.
+    /// The replica that has too few rights.
     pub actor: ActorId,
-    /// The rights that it has.
+    /// The number of rights that the replica has.
     pub available: u64,
-    /// The rights that are needed.
+    /// The number of rights required.
     pub requested: u64,
 }
 
-/// Bytes of a transfer in the encoding.
+/// The size of an encoded transfer, in bytes.
 const TRANSFER_BYTES: usize = 4 + 4 + 8;
 
 impl BoundedCounter {
-    /// Adds `amount` at the replica `actor`, which gets the right to decrement as much. The total
-    /// of a replica stops at 2⁶⁴ − 1.
+    /// Adds `amount` at the replica `actor`, which gains the right to decrement by the same amount.
+    /// Each replica's total saturates at 2⁶⁴ − 1.
     ///
-    /// Like the other updates, it returns the whole state. A smaller delta could arrive before the
-    /// increments that it depends on, and the value would be negative until they come.
+    /// Like the other updates, this method returns the whole state. A smaller delta could arrive
+    /// before the increments that it depends on, and the value would be negative until they
+    /// arrived.
     pub fn increment(&mut self, actor: ActorId, amount: u64) -> Self {
         self.give(actor, actor, amount);
         self.clone()
@@ -69,17 +70,18 @@ impl BoundedCounter {
     /// Subtracts `amount` at the replica `actor`.
     ///
     /// # Errors
-    /// If the replica has too few rights. Others may have more: see [`rights`](Self::rights).
+    /// Returns an error if the replica has too few rights. Other replicas may have more (see
+    /// [`rights`](Self::rights)).
     pub fn decrement(&mut self, actor: ActorId, amount: u64) -> Result<Self, InsufficientRights> {
         self.check_rights(actor, amount)?;
         self.used.set(actor, self.used.get(actor) + amount);
         Ok(self.clone())
     }
 
-    /// Gives rights of the replica `from`, where this is called, to the replica `to`.
+    /// Transfers rights from the local replica `from` to the replica `to`.
     ///
     /// # Errors
-    /// If `from` has too few rights.
+    /// Returns an error if `from` has too few rights.
     pub fn transfer(
         &mut self,
         from: ActorId,
@@ -87,14 +89,14 @@ impl BoundedCounter {
         amount: u64,
     ) -> Result<Self, InsufficientRights> {
         self.check_rights(from, amount)?;
-        // To itself, it would be an increment.
+        // A transfer from a replica to itself would be recorded as an increment.
         if from != to {
             self.give(from, to, amount);
         }
         Ok(self.clone())
     }
 
-    /// All increments minus all decrements.
+    /// Returns the sum of all increments minus the sum of all decrements.
     pub fn value(&self) -> u128 {
         let increments = self.given.iter().filter(|(it, _)| it.from == it.to);
         let increments: u128 = increments.map(|(_, amount)| u128::from(*amount)).sum();
@@ -102,20 +104,20 @@ impl BoundedCounter {
         increments.saturating_sub(decrements.sum())
     }
 
-    /// How much the replica `actor` can decrement by itself.
+    /// Returns the amount that the replica `actor` can decrement without coordination.
     pub fn rights(&self, actor: ActorId) -> u64 {
         let rights = self.gained(actor).saturating_sub(self.spent(actor));
         let countable = u64::MAX - self.used.get(actor);
         u64::try_from(rights).map_or(countable, |rights| rights.min(countable))
     }
 
-    /// The rights that the replica has created or got, in total.
+    /// Returns the total rights that the replica has created or received.
     fn gained(&self, actor: ActorId) -> u128 {
         let gains = self.given.iter().filter(|(it, _)| it.to == actor);
         gains.map(|(_, amount)| u128::from(*amount)).sum()
     }
 
-    /// The rights that the replica has used or given away, in total.
+    /// Returns the total rights that the replica has used or given away.
     fn spent(&self, actor: ActorId) -> u128 {
         let gifts = self.given.iter();
         let gifts = gifts.filter(|(it, _)| it.from == actor && it.to != actor);
@@ -123,7 +125,8 @@ impl BoundedCounter {
         given + u128::from(self.used.get(actor))
     }
 
-    /// A replica that has spent more rights than it had, which no replica does.
+    /// Returns a replica that has spent more rights than it had, if there is one. This never
+    /// happens in a valid state.
     fn overspent(&self) -> Option<ActorId> {
         let mut balances: BTreeMap<ActorId, i128> = BTreeMap::new();
         for (Transfer { from, to }, amount) in &self.given {
@@ -175,8 +178,8 @@ impl Mergeable for BoundedCounter {
 }
 
 impl Encode for BoundedCounter {
-    /// Appends the number of transfers (u32), then the giver (u32), the receiver (u32) and the
-    /// amount (u64) of each. The decrements follow in the form of a [version
+    /// Appends the number of transfers (u32), then the sender (u32), recipient (u32) and amount
+    /// (u64) of each transfer. The decrements follow, encoded as a [version
     /// vector](VersionVector::encode).
     fn encode(&self, out: &mut Vec<u8>) {
         push_count(self.given.len(), out);

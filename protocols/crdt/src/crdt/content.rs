@@ -1,17 +1,18 @@
-//! What users read, whatever the type.
+//! The user-visible content of a value of any data type.
 
 use bytes::Bytes;
 
-/// The content of a [`Value`](super::Value), without what only replicas need to know.
+/// The content of a [`Value`](super::Value), without its replication metadata.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Content {
-    /// Of a counter.
+    /// The value of a counter.
     Number(i128),
-    /// Of a register: none if nobody has written it, and several if writes were concurrent.
+    /// The values of a register. The list is empty if the register was never written, and has
+    /// several values if writes were concurrent.
     Values(Vec<Bytes>),
-    /// Of a set, sorted.
+    /// The elements of a set, in sorted order.
     Elements(Vec<Bytes>),
-    /// Of a map, sorted by name. A name comes once for each type that it has.
+    /// The fields of a map, sorted by name. A name appears once for each type that it is used with.
     Fields(Vec<(Bytes, Content)>),
 }
 

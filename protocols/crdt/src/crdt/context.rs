@@ -1,32 +1,34 @@
-//! Causal contexts: the sets of updates that a state or a delta knows.
+//! Causal contexts, which record the updates known to a state or a delta.
 
 use super::encoding::{DOT_BYTES, DecodeError, Encode, Reader, push_count, push_dot};
 use crate::versioning::{ActorId, Causality, Dot, VersionVector};
 
-/// The updates that a state or a delta has seen, and those that it knows to be replaced.
+/// The updates that a state or a delta has seen, and the updates that it knows have been replaced.
 ///
-/// A replica that merges whole states sees, with each update, all earlier ones of the same actor,
-/// and a [`VersionVector`] describes that. Deltas come one by one, and may come in any order. So
-/// dots that follow a gap are stored singly, and move into the vector when the gap is closed:
+/// A replica that merges whole states sees each update together with all earlier updates by the
+/// same actor, so a [`VersionVector`] is enough to describe its context. Deltas, however, arrive
+/// one at a time and in any order. Dots that follow a gap are therefore stored individually, and
+/// move into the vector when the gap is filled:
 ///
 /// ```text
 ///   actor 1:  1 2 3 4 5 . . 8 9        vector {1:5}, beyond the gap 1:8 and 1:9
 /// ```
 ///
-/// An update can replace one that has not arrived yet. That one is noted, so that it has no effect
-/// when it comes. It does not count as seen until then, because it may replace others itself.
+/// An update can replace another update that has not arrived yet. The replaced update is recorded
+/// so that it has no effect when it arrives. It does not count as seen until then, because it may
+/// itself replace other updates.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct CausalContext {
     vector: VersionVector,
-    /// Dots that were seen and are not in the vector. None of them is the next one of its actor, so
-    /// equal sets have equal contexts. Sorted.
+    /// The dots that have been seen but are not in the vector, in sorted order. An actor's next dot
+    /// always goes into the vector instead, so equal sets of updates have equal contexts.
     beyond: Vec<Dot>,
-    /// Dots that were replaced before they were seen. Sorted.
+    /// The dots that were replaced before they were seen, in sorted order.
     replaced: Vec<Dot>,
 }
 
 impl CausalContext {
-    /// The context of a delta with one update.
+    /// Creates the context of a delta that contains one update.
     pub(super) fn of_update(dot: Dot, mut replaced: Vec<Dot>) -> Self {
         replaced.sort_unstable();
         let mut context = Self {
@@ -38,17 +40,17 @@ impl CausalContext {
         context
     }
 
-    /// The updates that were seen, up to the first gap of each actor.
+    /// Returns the updates that have been seen, up to the first gap in each actor's sequence.
     pub(super) fn vector(&self) -> &VersionVector {
         &self.vector
     }
 
-    /// Whether the update was seen, or is known to be replaced.
+    /// Returns whether the update has been seen or is known to have been replaced.
     pub(super) fn contains(&self, dot: Dot) -> bool {
         self.has_seen(dot) || self.replaced.binary_search(&dot).is_ok()
     }
 
-    /// How the updates that were seen relate to those of `other`.
+    /// Compares the updates seen by this context with those seen by `other`.
     pub(super) fn compare(&self, other: &Self) -> Causality {
         match (self.covers(other), other.covers(self)) {
             (true, true) => Causality::Equal,
@@ -58,12 +60,12 @@ impl CausalContext {
         }
     }
 
-    /// Whether all updates that `other` has seen were seen.
+    /// Returns whether this context has seen every update that `other` has seen.
     pub(super) fn covers(&self, other: &Self) -> bool {
         self.vector.dominates(&other.vector) && other.beyond.iter().all(|dot| self.has_seen(*dot))
     }
 
-    /// Adds what `other` knows.
+    /// Merges `other` into this context.
     pub(super) fn join(&mut self, other: &Self) {
         self.vector.join(&other.vector);
         add_sorted(&mut self.beyond, &other.beyond);
@@ -74,8 +76,8 @@ impl CausalContext {
     /// Adds the next update of `actor`, which must be the replica that holds this context.
     ///
     /// # Panics
-    /// If there is a gap in the updates of the actor. A replica knows all of its own, so this is
-    /// the context of a delta.
+    /// Panics if there is a gap in the actor's updates. A replica knows all of its own updates, so
+    /// a gap means that this is the context of a delta.
     pub(super) fn next_dot(&mut self, actor: ActorId) -> Dot {
         let has_gap = self.beyond.iter().any(|dot| dot.actor == actor);
         assert!(!has_gap, "actor {actor} lacks some of its own updates");
@@ -83,7 +85,8 @@ impl CausalContext {
         Dot { actor, counter }
     }
 
-    /// The number of updates that were seen here and that `other` contains.
+    /// Returns the number of updates that have been seen by this context and are also contained in
+    /// `other`.
     pub(super) fn common_count(&self, other: &Self) -> u64 {
         let common = |(actor, counter)| self.vector.get(actor).min(counter);
         let in_vectors = other.vector.iter().map(common).fold(0, u64::saturating_add);
@@ -121,9 +124,9 @@ impl Encode for CausalContext {
         self.vector.size_bytes() + 4 + 4 + dots * DOT_BYTES
     }
 
-    /// Appends the encoding: the [vector](VersionVector::encode), the dots beyond it, and those
-    /// that were replaced. Of dots, their number (u32) is written, then the actor (u32) and counter
-    /// (u64) of each.
+    /// Appends the [vector](VersionVector::encode), the dots beyond the vector, and the replaced
+    /// dots. Each list of dots is written as its length (u32), followed by the actor (u32) and
+    /// counter (u64) of each dot.
     fn encode(&self, out: &mut Vec<u8>) {
         self.vector.encode(out);
         for dots in [&self.beyond, &self.replaced] {
@@ -140,7 +143,7 @@ impl Encode for CausalContext {
             beyond,
             replaced,
         };
-        // The next dot of an actor belongs into the vector, like those before it.
+        // An actor's next dot belongs in the vector, as do all of its earlier dots.
         let is_next = |dot: &&Dot| dot.counter <= context.vector.get(dot.actor).saturating_add(1);
         let is_seen = |dot: &&Dot| context.has_seen(**dot);
         let misplaced = context.beyond.iter().find(is_next);

@@ -6,21 +6,23 @@ use crate::versioning::{ActorId, VersionVector};
 
 /// A counter that only grows (G-counter), for page views or requests.
 ///
-/// Each replica counts for itself, and the value is the sum. A single number would not do: of two
-/// replicas that both went from 5 to 6, nobody could tell whether that makes 6 or 7.
+/// Each replica keeps its own count, and the value is the sum of these counts. A single number
+/// would not be enough. If two replicas both went from 5 to 6, the merged value could be either 6
+/// or 7.
 ///
-/// Merging never counts anything twice. But a client does, if it repeats an increment because the
-/// answer was lost: that is the anomaly of all counters here.
+/// Merging never counts an increment twice. However, an increment is counted twice if a client
+/// retries it after the response is lost. All counters in this module share this anomaly.
 ///
-/// Akka has it as `GCounter`.
+/// Akka provides this type as `GCounter`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GrowOnlyCounter {
-    /// What each replica has counted. Like a version vector, the greater number is the newer one.
+    /// The total counted by each replica. As in a version vector, the greater number is the more
+    /// recent.
     totals: VersionVector,
 }
 
 impl GrowOnlyCounter {
-    /// Adds `amount` at the replica `actor`. The total of a replica stops at 2⁶⁴ − 1.
+    /// Adds `amount` at the replica `actor`. Each replica's total saturates at 2⁶⁴ − 1.
     pub fn increment(&mut self, actor: ActorId, amount: u64) -> Self {
         let total = self.totals.get(actor).saturating_add(amount);
         self.totals.set(actor, total);
@@ -28,7 +30,7 @@ impl GrowOnlyCounter {
         Self { totals }
     }
 
-    /// The sum over all replicas.
+    /// Returns the sum of all replicas' totals.
     pub fn value(&self) -> u128 {
         self.totals.iter().map(|(_, total)| u128::from(total)).sum()
     }
@@ -45,7 +47,7 @@ impl Mergeable for GrowOnlyCounter {
 }
 
 impl Encode for GrowOnlyCounter {
-    /// Appends the totals in the form of a [version vector](VersionVector::encode).
+    /// Appends the totals, encoded as a [version vector](VersionVector::encode).
     fn encode(&self, out: &mut Vec<u8>) {
         self.totals.encode(out);
     }
@@ -60,14 +62,16 @@ impl Encode for GrowOnlyCounter {
     }
 }
 
-/// A counter that goes up and down (PN-counter), for likes or the members of a group.
+/// A counter that can be incremented and decremented (PN-counter), such as a count of likes or
+/// group members.
 ///
-/// It is two counters that only grow, and the value is their difference. Its anomaly: it can fall
-/// below any limit that the replicas check. If two replicas both see that one ticket is left, both
-/// can sell it. Where that matters, use a [`BoundedCounter`](super::BoundedCounter).
+/// It consists of two grow-only counters, and its value is their difference. The anomaly is that
+/// the value can drop below any limit that the replicas check. If two replicas both see that one
+/// ticket is left, both can sell it. Use a [`BoundedCounter`](super::BoundedCounter) if that is
+/// unacceptable.
 ///
-/// Riak's counters and Akka's `PNCounter` are of this type. Cassandra's counters also add up a number
-/// for each replica.
+/// Riak's counters and Akka's `PNCounter` are of this type. Cassandra's counters also sum one
+/// number per replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct UpDownCounter {
     up: GrowOnlyCounter,
@@ -91,7 +95,7 @@ impl UpDownCounter {
         }
     }
 
-    /// All increments minus all decrements.
+    /// Returns the sum of all increments minus the sum of all decrements.
     pub fn value(&self) -> i128 {
         self.up.value() as i128 - self.down.value() as i128
     }

@@ -1,4 +1,4 @@
-//! Dot stores by name: the elements of a set, or the fields of a map.
+//! Maps from names to dot stores, which hold the elements of a set or the fields of a map.
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -10,8 +10,8 @@ use super::encoding::{DecodeError, Encode, Reader, push_bytes, push_count};
 use super::union::DELTA_RATIO;
 use crate::versioning::Dot;
 
-/// Parts of a value by their names, such as the elements of a set, each of which is a dot store.
-/// No part is empty.
+/// A map from names to the parts of a value, such as the elements of a set. Each part is a
+/// non-empty dot store.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct DotMap<S: DotStore> {
     parts: OrdMap<Bytes, S>,
@@ -30,27 +30,28 @@ impl<S: DotStore> DotMap<S> {
         self.parts.get(name)
     }
 
-    /// The number of parts.
+    /// Returns the number of parts.
     pub fn len(&self) -> usize {
         self.parts.len()
     }
 
-    /// Whether there is no part.
+    /// Returns whether the map has no parts.
     pub fn is_empty(&self) -> bool {
         self.parts.is_empty()
     }
 
-    /// The names of the parts, sorted. Those of a set are its elements.
+    /// Returns the names of the parts in sorted order. For a set, the names are its elements.
     pub fn names(&self) -> impl Iterator<Item = &Bytes> {
         self.parts.keys()
     }
 
-    /// The parts, sorted by name.
+    /// Returns the parts, sorted by name.
     pub(super) fn iter(&self) -> impl Iterator<Item = (&Bytes, &S)> {
         self.parts.iter()
     }
 
-    /// Changes the part `name`, which is empty if there is none.
+    /// Applies `change` to the part called `name`, starting from an empty part if it does not
+    /// exist.
     pub(super) fn update(
         &mut self,
         name: &Bytes,
@@ -69,7 +70,7 @@ impl<S: DotStore> DotMap<S> {
         change
     }
 
-    /// Removes the parts with these names, as far as there are any.
+    /// Removes the parts with the given names, ignoring names that are not present.
     pub(super) fn remove_all<N: AsRef<[u8]>>(&mut self, names: &[N]) -> Change<Self> {
         let mut replaced = Vec::new();
         for name in names {
@@ -83,7 +84,7 @@ impl<S: DotStore> DotMap<S> {
         }
     }
 
-    /// Stores what has become of a part.
+    /// Stores the new state of a part, or removes the part if it is empty.
     fn set(&mut self, name: Bytes, part: S) {
         if part.is_empty() {
             self.parts.remove(&name);
@@ -92,8 +93,8 @@ impl<S: DotStore> DotMap<S> {
         }
     }
 
-    /// Merges a state of about the same size. Nodes of the two trees that are shared, since one
-    /// replica got them from the other one, are skipped.
+    /// Merges a state of similar size. The merge skips tree nodes that the two maps share because
+    /// one replica received them from the other.
     fn join_state(&mut self, context: &CausalContext, other: &Self, other_context: &CausalContext) {
         let nothing = S::default();
         let joined = |ours: &S, theirs: &S| {
@@ -116,10 +117,11 @@ impl<S: DotStore> DotMap<S> {
         }
     }
 
-    /// Merges a delta, which is much smaller: looks up its parts, and searches the others only for
-    /// dots that it removes.
+    /// Merges a delta, which is much smaller than this map. The delta's parts are looked up
+    /// directly, and the other parts are searched only for dots that the delta removes.
     fn join_delta(&mut self, context: &CausalContext, other: &Self, other_context: &CausalContext) {
-        // The search ends when all dots are found that could be held here.
+        // Stop searching once every dot that the delta knows of and this map could hold has been
+        // found.
         let mut unseen = context.common_count(other_context);
         let known_dots = |part: &S| {
             let mut count = 0;
@@ -176,8 +178,8 @@ impl<S: DotStore> Encode for DotMap<S> {
         4 + parts.sum::<usize>()
     }
 
-    /// Appends the number of parts (u32), then the length (u32) and bytes of the name and the
-    /// encoding of each.
+    /// Appends the number of parts (u32). Each part follows as the length (u32) and bytes of its
+    /// name, then its own encoding.
     fn encode(&self, out: &mut Vec<u8>) {
         push_count(self.len(), out);
         for (name, part) in self.iter() {

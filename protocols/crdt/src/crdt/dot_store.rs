@@ -1,8 +1,8 @@
-//! Dot stores: what the types with observed removes are made of.
+//! Dot stores, the building blocks of the data types with observed removes.
 //!
-//! Everything that such a type holds carries the dot of the update that created it. The causal
-//! context beside it has the dots of all updates that are known. What is in the context and not in
-//! the store was removed, so no tombstone is needed:
+//! Every item in such a type carries the dot of the update that created it. The accompanying causal
+//! context holds the dots of all known updates. A dot that is in the context but not in the store
+//! has been removed, so no tombstone is needed:
 //!
 //! ```text
 //!   replica 1                    replica 2                    merged
@@ -11,31 +11,32 @@
 //!                 └─ the remove of "milk", which replica 2 doesn't know
 //! ```
 //!
-//! The construction is that of Almeida, Shoker and Baquero, "Delta State Replicated Data Types"
-//! (2018), with one difference: removes have dots too, and a context tells which updates it has
-//! seen from those that it only knows to be replaced. So what a state holds follows from the
-//! updates that it has seen, and comparing contexts is enough to find out that there is nothing to
-//! merge, or that the other state can be taken as it is.
+//! The construction follows Almeida, Shoker and Baquero, "Delta State Replicated Data Types"
+//! (2018), with one difference. Removes also have dots, and a context distinguishes the updates
+//! that it has seen from those that it only knows to have been replaced. The contents of a state
+//! are therefore determined by the updates that it has seen. Comparing contexts is then enough to
+//! detect that there is nothing to merge, or that the other state can be adopted unchanged.
 
 use super::context::CausalContext;
 use super::encoding::{DecodeError, Encode, Reader};
 use super::mergeable::Mergeable;
 use crate::versioning::{ActorId, Causality, Dot, VersionVector};
 
-/// Values with dots. Users meet it as one of the types that are made of it.
+/// A collection of values tagged with dots. Callers normally use it through one of the data types
+/// built on it.
 pub trait DotStore: Default + Encode {
-    /// Whether it holds no dot. An empty store is not kept as a part of another one.
+    /// Returns whether the store holds no dots. An empty store is never kept inside another store.
     fn is_empty(&self) -> bool;
 
-    /// Merges `other`. What both hold stays, and so does what one holds and the other one does not
-    /// know yet.
+    /// Merges `other` into this store. A dot is kept if both stores hold it, or if one holds it and
+    /// the other does not know of it yet.
     fn join(&mut self, context: &CausalContext, other: &Self, other_context: &CausalContext);
 
     /// Calls `visit` with each dot.
     fn visit_dots(&self, visit: &mut dyn FnMut(Dot));
 }
 
-/// A dot store and the causal context that it is read with: the state of a replica, or a delta.
+/// A dot store together with its causal context. It represents either a replica's state or a delta.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Causal<S> {
     pub(super) store: S,
@@ -43,13 +44,13 @@ pub struct Causal<S> {
 }
 
 impl<S: DotStore> Causal<S> {
-    /// The updates that are known, up to the first gap of each replica.
+    /// Returns the known updates, up to the first gap in each replica's sequence.
     pub fn known(&self) -> &VersionVector {
         self.context.vector()
     }
 
-    /// Applies an update by `actor`. `change` gets the dot of the update, puts it into the store,
-    /// and returns what it has changed, with the dots that it has replaced.
+    /// Applies an update by `actor`. `change` receives the update's dot, inserts it into the store,
+    /// and returns the changed data and the replaced dots.
     pub(super) fn update(
         &mut self,
         actor: ActorId,
@@ -64,16 +65,16 @@ impl<S: DotStore> Causal<S> {
     }
 }
 
-/// What an update has changed.
+/// The effect of an update on a dot store.
 pub(super) struct Change<S> {
-    /// What is there now, and was not before.
+    /// The data that the update added.
     pub(super) store: S,
-    /// The dots that are no longer there.
+    /// The dots that the update removed.
     pub(super) replaced: Vec<Dot>,
 }
 
 impl<S> Change<S> {
-    /// The same change, as one of what `wrap` puts the store into.
+    /// Converts this change into a change to the enclosing store, which is built by `wrap`.
     pub(super) fn map<T>(self, wrap: impl FnOnce(S) -> T) -> Change<T> {
         Change {
             store: wrap(self.store),
@@ -86,9 +87,9 @@ impl<S: DotStore> Mergeable for Causal<S> {
     fn merge(&mut self, other: &Self) {
         match self.context.compare(&other.context) {
             Causality::After => {}
-            // A clone shares its memory with the other state, so the next merge has less to do.
+            // A clone shares memory with the other state, which makes the next merge cheaper.
             Causality::Before => self.clone_from(other),
-            // Equal contexts can still differ in what was collected.
+            // States with equal contexts can still differ in what has been garbage-collected.
             Causality::Equal | Causality::Concurrent => {
                 self.store.join(&self.context, &other.store, &other.context);
                 self.context.join(&other.context);

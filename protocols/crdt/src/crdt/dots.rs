@@ -1,4 +1,5 @@
-//! A few values with dots: an element of a set, a register, or a counter in a map.
+//! Small collections of values tagged with dots. Each collection represents a set element, a
+//! register or a counter in a map.
 
 use std::sync::Arc;
 
@@ -7,18 +8,19 @@ use super::dot_store::{Change, DotStore};
 use super::encoding::{DOT_BYTES, DecodeError, Encode, Reader, push_count, push_dot};
 use crate::versioning::Dot;
 
-/// A few dots, each with a value. There is one for each actor at most, unless deltas have come out
-/// of order: an update replaces the earlier ones of the same actor.
+/// A small collection of dots, each with a value. An update replaces earlier updates by the same
+/// actor, so there is at most one dot per actor unless deltas have arrived out of order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Dots<V> {
     entries: Entries<V>,
 }
 
-/// Sorted by dot. Nearly all elements of a set have a single one, which needs no memory elsewhere.
+/// The entries, sorted by dot. Almost all set elements have a single entry, which is stored without
+/// a separate allocation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 enum Entries<V> {
     One((Dot, V)),
-    /// None, or more than one.
+    /// Either no entries or several entries.
     Other(Arc<[(Dot, V)]>),
 }
 
@@ -39,7 +41,7 @@ impl<V> From<Vec<(Dot, V)>> for Dots<V> {
 }
 
 impl<V: Encode> Dots<V> {
-    /// Replaces all dots by one.
+    /// Replaces all dots with `dot`.
     pub(super) fn replace(&mut self, dot: Dot, value: V) -> Change<Self> {
         let replaced = self.iter().map(|(dot, _)| *dot).collect();
         self.entries = Entries::One((dot, value));
@@ -49,7 +51,7 @@ impl<V: Encode> Dots<V> {
         }
     }
 
-    /// Replaces what the same actor has, and leaves the others.
+    /// Replaces the dots of the same actor with `dot`, and leaves other actors' dots unchanged.
     pub(super) fn replace_own(&mut self, dot: Dot, value: V) -> Change<Self> {
         let entries = self.iter().cloned();
         let (own, mut entries): (Vec<_>, Vec<_>) =

@@ -1,5 +1,5 @@
-//! Reads and writes the byte encoding that the types of this folder share: little-endian integers,
-//! with a count or a length before everything whose size varies.
+//! The byte encoding shared by the types in this folder. Integers are little-endian, and every
+//! variable-size item is preceded by its count or length.
 
 use std::fmt::Debug;
 
@@ -10,36 +10,37 @@ pub(super) use seedbed_codec::{push_bytes, push_count};
 use super::map::NESTING_MAX;
 use crate::versioning::{self, ActorId, Dot, VersionVector};
 
-/// Why bytes are not a valid encoding.
+/// The reason why a byte sequence is not a valid encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum DecodeError {
-    /// The bytes end too early, or a count or length is corrupt.
+    /// The input ends too early, or a count or length is corrupt.
     #[error("{needed} bytes are needed, but only {left} are left")]
     Truncated {
-        /// Bytes that the next field needs.
+        /// The number of bytes that the next field needs.
         needed: u64,
-        /// Bytes that are left.
+        /// The number of bytes remaining.
         left: u64,
     },
-    /// The encoding ends before the bytes do.
+    /// The input has extra bytes after the end of the encoding.
     #[error("{0} bytes follow the end of the encoding")]
     TrailingBytes(u64),
-    /// A version vector is damaged.
+    /// A version vector is corrupt.
     #[error("in a version vector: {0}")]
     Vector(#[from] versioning::DecodeError),
-    /// Elements, fields and dots are sorted, and each is stored once.
+    /// Elements, fields or dots are duplicated or not in sorted order.
     #[error("an entry is duplicated or out of order")]
     OutOfOrder,
-    /// An entry that says nothing is not stored.
+    /// An entry is empty. Empty entries are never encoded.
     #[error("an entry is empty")]
     EmptyEntry,
-    /// The causal context contains the dots of everything that is stored.
+    /// A dot is inconsistent with the causal context, which must contain the dots of all stored
+    /// items.
     #[error("the event {0} is missing from the causal context, or is used twice")]
     UnexpectedDot(Dot),
-    /// A bounded counter has no replica that used more rights than it had.
+    /// A replica of a bounded counter has used more rights than it had.
     #[error("actor {0} has used more rights than it had")]
     Overspent(ActorId),
-    /// A byte that tells variants apart has none of their values.
+    /// A tag byte does not match any variant.
     #[error("{0} is not a valid tag here")]
     UnknownTag(u8),
     /// Maps are nested more deeply than [`NESTING_MAX`].
@@ -56,24 +57,25 @@ impl From<ReadError> for DecodeError {
     }
 }
 
-/// Has an exact encoding: equal values have equal bytes, and no other bytes are accepted.
+/// A type with a canonical encoding. Equal values encode to the same bytes, and decoding accepts no
+/// other representation.
 pub trait Encode: Clone + Debug + Eq {
-    /// The length of the encoding: what it costs to send or store the value.
+    /// Returns the length of the encoding, which is the cost of sending or storing the value.
     fn size_bytes(&self) -> usize;
 
-    /// Appends the encoding.
+    /// Appends the value's encoding to `out`.
     fn encode(&self, out: &mut Vec<u8>);
 
-    /// Reads an encoding that other fields may follow.
+    /// Decodes a value from `reader`, which may contain further fields after it.
     ///
     /// # Errors
-    /// If [`encode`](Self::encode) never writes these bytes.
+    /// Returns an error if [`encode`](Self::encode) could not have produced these bytes.
     fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError>;
 
-    /// Reads an encoding. `bytes` must hold nothing else.
+    /// Decodes a value that occupies all of `bytes`.
     ///
     /// # Errors
-    /// If [`encode`](Self::encode) never writes these bytes.
+    /// Returns an error if [`encode`](Self::encode) could not have produced these bytes.
     fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader {
             fields: seedbed_codec::Reader::new(bytes),
@@ -85,7 +87,7 @@ pub trait Encode: Clone + Debug + Eq {
     }
 }
 
-/// Of an element of a set, the dot says it all.
+/// A set element needs no value besides its dot, so `()` is encoded as zero bytes.
 impl Encode for () {
     fn size_bytes(&self) -> usize {
         0
@@ -112,13 +114,14 @@ impl Encode for Bytes {
     }
 }
 
-/// Bytes of a dot in the encoding.
+/// The size of an encoded dot, in bytes.
 pub(super) const DOT_BYTES: usize = 4 + 8;
 
-/// Reads fields from the front of a slice. Each method checks that the field is complete.
+/// A cursor that reads fields from the front of a slice. Each method checks that the field is
+/// complete.
 pub struct Reader<'a> {
     fields: seedbed_codec::Reader<'a>,
-    /// The number of maps around the next field.
+    /// The number of maps that enclose the next field.
     depth: usize,
 }
 
@@ -143,14 +146,14 @@ impl Reader<'_> {
         Ok(self.fields.u64()?)
     }
 
-    /// The number of elements that follow, each of which takes at least `element_bytes_min`. A
-    /// count that the remaining bytes can't hold is refused here, so the caller can allocate room
-    /// for all elements.
+    /// Reads the number of elements that follow, each of which occupies at least
+    /// `element_bytes_min` bytes. A count too large for the remaining input is rejected, so the
+    /// caller can safely allocate space for all elements.
     pub(super) fn count(&mut self, element_bytes_min: usize) -> Result<usize, DecodeError> {
         Ok(self.fields.count(element_bytes_min)?)
     }
 
-    /// Bytes with their length before them.
+    /// Reads a length-prefixed byte string.
     pub(super) fn bytes(&mut self) -> Result<Bytes, DecodeError> {
         Ok(Bytes::copy_from_slice(self.fields.bytes()?))
     }
@@ -171,8 +174,8 @@ impl Reader<'_> {
         Ok(VersionVector::decode(encoding)?)
     }
 
-    /// Reads the fields of a map. Without a limit, a few bytes for each level would overflow the
-    /// stack.
+    /// Reads the fields of a map, enforcing the nesting limit. Without the limit, an input with
+    /// only a few bytes per level could overflow the stack.
     pub(super) fn nested<T>(
         &mut self,
         read: impl FnOnce(&mut Self) -> Result<T, DecodeError>,

@@ -1,4 +1,4 @@
-//! Maps whose fields are mergeable values themselves.
+//! Maps whose fields are themselves mergeable values.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,28 +16,29 @@ use crate::versioning::{ActorId, Dot};
 
 /// A map with observed removes, for profiles, documents and settings.
 ///
-/// Its fields are counters, multi-value registers, add-wins sets and maps. A field exists as soon
-/// as somebody updates it, and removing it takes away what the remove has seen. If another replica
-/// updates the field at the same time, the field stays, with that update alone: it is *reset* by
-/// the remove, and not deleted.
+/// The fields are counters, multi-value registers, add-wins sets and maps. A field is created by
+/// its first update, and removing it cancels the updates that the remove has seen. If another
+/// replica updates the field concurrently, the field remains and contains only that update. The
+/// remove then *resets* the field instead of deleting it.
 ///
-/// | field | what is left after a remove and a concurrent update |
+/// | field | what remains after a remove and a concurrent update |
 /// |---|---|
 /// | register | the value that was written |
 /// | set | the elements that were added |
-/// | counter | what the updating replica has counted, from the start; others are at zero |
-/// | map | the fields that were updated, each by the same rules |
+/// | counter | the updating replica's entire count, while other replicas' counts are reset to zero |
+/// | map | the fields that were updated, each following the same rules |
 ///
-/// The counter is the anomaly: its replica has one total, and an increment stores it anew. The
-/// counters in Riak's maps do the same. Another anomaly is that a remove leaves half of a value, if
-/// somebody updates the other half.
+/// The counter's behaviour is an anomaly. It occurs because each replica has a single total, which
+/// every increment rewrites. Counters in Riak's maps behave the same way. Another anomaly is that a
+/// remove leaves part of a value behind if a user updates that part concurrently.
 ///
-/// A field is identified by its name and its type, as in Riak: two replicas that create it with
-/// different types make two fields. Registers in Riak's maps keep the last write alone, though.
-/// Hashes in Redis Enterprise and Akka's `ORMap` are also maps with observed removes.
+/// As in Riak, a field is identified by its name and type, so two replicas that use the same name
+/// with different types create two fields. However, the registers in Riak's maps differ from those
+/// here in keeping only the last write. Hashes in Redis Enterprise and Akka's `ORMap` are also maps
+/// with observed removes.
 pub type Map = Causal<Fields>;
 
-/// The number of maps that can be around a field.
+/// The maximum number of maps that can enclose a field.
 pub const NESTING_MAX: usize = 16;
 
 /// The fields of a [`Map`].
@@ -49,7 +50,7 @@ pub struct Fields {
     maps: DotMap<Fields>,
 }
 
-/// The total of one replica in a counter.
+/// One replica's increment and decrement totals for a counter field.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 struct Tally {
     up: u64,
@@ -57,23 +58,23 @@ struct Tally {
 }
 
 impl Map {
-    /// Applies an update of a field at the replica `actor`: one of [`Update::Field`] or
-    /// [`Update::RemoveField`].
+    /// Applies an [`Update::Field`] or an [`Update::RemoveField`] at the replica `actor`.
     ///
     /// # Errors
-    /// If it is another update, or no such field can be there. Nothing has changed then.
+    /// Returns an error if the update is of another kind or refers to a field that a map cannot
+    /// hold. The map is then unchanged.
     pub fn apply(&mut self, actor: ActorId, update: &Update) -> Result<Self, UpdateError> {
         check(update, 0)?;
         Ok(self.update(actor, |fields, dot| fields.apply(update, dot)))
     }
 
-    /// The fields.
+    /// Returns the fields of the map.
     pub fn fields(&self) -> &Fields {
         &self.store
     }
 }
 
-/// Checks that a map with `depth` maps around it has such an update.
+/// Checks that `update` is valid for a map that is nested inside `depth` other maps.
 fn check(update: &Update, depth: usize) -> Result<(), UpdateError> {
     if depth == NESTING_MAX {
         return Err(UpdateError::NestedTooDeeply);
@@ -90,27 +91,29 @@ fn check(update: &Update, depth: usize) -> Result<(), UpdateError> {
 }
 
 impl Fields {
-    /// The value of a counter.
+    /// Returns the value of the counter called `name`.
     pub fn counter(&self, name: &[u8]) -> Option<i128> {
         self.counters.get(name).map(Dots::total)
     }
 
-    /// The values of a register, of which there are several if writes were concurrent.
+    /// Returns the values of the register called `name`. There are several if writes were
+    /// concurrent.
     pub fn register(&self, name: &[u8]) -> Option<Vec<&Bytes>> {
         self.registers.get(name).map(Dots::values)
     }
 
-    /// The elements of a set. A set without elements is no field.
+    /// Returns the elements of the set called `name`. An empty set is treated as absent.
     pub fn set(&self, name: &[u8]) -> Option<&AddWinsElements> {
         self.sets.get(name)
     }
 
-    /// The fields of a map in this one. A map without fields is no field.
+    /// Returns the fields of the nested map called `name`. An empty map is treated as absent.
     pub fn map(&self, name: &[u8]) -> Option<&Self> {
         self.maps.get(name)
     }
 
-    /// The names of the fields, sorted. A name that has several types comes once.
+    /// Returns the field names in sorted order. A name that is used with several types appears only
+    /// once.
     pub fn names(&self) -> BTreeSet<&Bytes> {
         let simple = self.counters.names().chain(self.registers.names());
         let nested = self.sets.names().chain(self.maps.names());
@@ -239,7 +242,7 @@ impl Encode for Fields {
 }
 
 impl Dots<Tally> {
-    /// Adds an increment or decrement to the total of its actor.
+    /// Adds an increment or a decrement to the total of the actor that made it.
     fn count(&mut self, update: &Update, dot: Dot) -> Change<Self> {
         let own = self.iter().rfind(|(other, _)| other.actor == dot.actor);
         let mut tally = own.map(|(_, tally)| *tally).unwrap_or_default();
@@ -253,7 +256,8 @@ impl Dots<Tally> {
 
     fn total(&self) -> i128 {
         let mut totals = BTreeMap::new();
-        // Out of order, an older total of the same actor can still be there. The latest counts.
+        // If deltas arrived out of order, an older total from the same actor may still be present.
+        // Only the latest total counts.
         for (dot, Tally { up, down }) in self.iter() {
             totals.insert(dot.actor, i128::from(*up) - i128::from(*down));
         }

@@ -1,19 +1,21 @@
-//! Mergeable data types (CRDTs): values that several replicas update at the same time, and that come
-//! out equal everywhere.
+//! Mergeable data types (CRDTs), which several replicas can update concurrently and which converge
+//! to the same value on every replica.
 //!
-//! A store that keeps whole values can only choose between two concurrent writes, or keep both and
-//! ask the client (see [`versioning`](crate::versioning)). But a user who adds "milk" to a shopping
-//! cart does not mean "the cart is now milk and eggs". If the store knows that it is a set, and that
-//! this was an add, it can keep what all users meant. A data type is *conflict-free* if every pair of
-//! concurrent updates has one defined result, which does not depend on who heard of what first.
+//! A store that keeps whole values can only choose one of two concurrent writes, or keep both and
+//! let the client decide (see [`versioning`](crate::versioning)). However, a user who adds "milk"
+//! to a shopping cart does not mean "the cart is now milk and eggs". If the store knows that the
+//! value is a set and that the update was an add, it can preserve every user's intent. A data type
+//! is *conflict-free* if every pair of concurrent updates has a single defined result, regardless
+//! of the order in which replicas receive them.
 //!
-//! That is not the same as the result that somebody wanted. Each type decides conflicts by a rule,
-//! and each rule is wrong for somebody: that is the anomaly in the table below.
+//! A defined result is not necessarily the result that users want. Each type resolves conflicts by
+//! a rule, and every rule is wrong for some applications. The table of types below lists these
+//! anomalies.
 //!
 //! # States, operations and deltas
 //!
-//! There are three ways to tell other replicas of an update. Here a replica adds "eggs" to a set that
-//! has "milk":
+//! There are three ways to propagate an update to other replicas. In this example, a replica adds
+//! "eggs" to a set that contains "milk":
 //!
 //! ```text
 //!   state        {milk 1:1, eggs 1:2}, knows {1:2} ──────►  merge: any order, any number of times,
@@ -26,54 +28,58 @@
 //!                                                           but each one has to arrive
 //! ```
 //!
-//! | | sent for an update | the network must | the state has |
+//! | | sent for an update | the network must | the state contains |
 //! |---|---|---|---|
-//! | states | everything | deliver one of them at last | the value, and what it knows |
-//! | operations | the update | lose, repeat and reorder nothing, or somebody must hide it | the value |
-//! | deltas | the update | deliver each at last, or a whole state | the value, and what it knows |
+//! | states | the whole state | eventually deliver one state | the value and its causal context |
+//! | operations | the update | not lose, duplicate or reorder messages, unless another layer masks this | the value |
+//! | deltas | the update | eventually deliver every delta, or a whole state | the value and its causal context |
 //!
-//! All types here merge states and deltas ([`Mergeable`]). [`OperationCounter`] and [`OperationSet`]
-//! show what operations save, and [`CausalBroadcast`] what they need for it.
+//! All types in this module merge states and deltas ([`Mergeable`]). [`OperationCounter`] and
+//! [`OperationSet`] show what an operation-based design saves, and [`CausalBroadcast`] provides the
+//! delivery guarantees that it needs.
 //!
-//! Riak sends states, Akka states and deltas, and Automerge operations.
+//! Riak sends states, Akka sends states and deltas, and Automerge sends operations.
 //!
 //! # The types
 //!
 //! | type | concurrent updates | anomaly | systems |
 //! |---|---|---|---|
-//! | [`GrowOnlyCounter`] | add up | a repeated request counts twice | Akka |
-//! | [`UpDownCounter`] | add up | falls below any limit | Riak, Redis Enterprise, Cassandra, Akka |
-//! | [`BoundedCounter`] | add up, as far as rights go | refuses although there is something left | AntidoteDB |
-//! | [`LastWriterWinsRegister`] | the latest timestamp wins | loses writes, also to wrong clocks | Cassandra, Redis Enterprise, Akka |
-//! | [`MultiValueRegister`] | all stay | the client has to choose | Riak, Automerge |
-//! | [`GrowOnlySet`] | union | nothing can be removed | Akka |
-//! | [`TwoPhaseSet`] | a remove wins for ever | nothing can be added again | |
-//! | [`TombstoneSet`] | an add wins | grows with each remove, or removed elements come back | |
-//! | [`AddWinsSet`] | an add wins | removes seem to fail | Riak, Redis Enterprise, Akka |
-//! | [`RemoveWinsSet`] | a remove wins | adds seem to fail; needs tombstones | AntidoteDB |
-//! | [text](sequence) | both insertions stay | nobody has written the sentence that results | Automerge |
-//! | [`Map`] | an update of a field wins against its removal | half of a removed value comes back | Riak, Redis Enterprise, Akka |
+//! | [`GrowOnlyCounter`] | are summed | a retried request is counted twice | Akka |
+//! | [`UpDownCounter`] | are summed | can drop below any limit | Riak, Redis Enterprise, Cassandra, Akka |
+//! | [`BoundedCounter`] | are summed, within each replica's rights | rejects decrements although the value is positive | AntidoteDB |
+//! | [`LastWriterWinsRegister`] | the latest timestamp wins | loses writes, in part because of clock skew | Cassandra, Redis Enterprise, Akka |
+//! | [`MultiValueRegister`] | are all kept | the client has to choose | Riak, Automerge |
+//! | [`GrowOnlySet`] | form a union | elements cannot be removed | Akka |
+//! | [`TwoPhaseSet`] | a remove wins permanently | removed elements cannot be added again | |
+//! | [`TombstoneSet`] | an add wins | grows with each remove, or removed elements reappear | |
+//! | [`AddWinsSet`] | an add wins | removes appear to fail | Riak, Redis Enterprise, Akka |
+//! | [`RemoveWinsSet`] | a remove wins | adds appear to fail, and tombstones are needed | AntidoteDB |
+//! | [text](sequence) | both insertions are kept | the result is a sentence that no user wrote | Automerge |
+//! | [`Map`] | an update of a field wins over its removal | part of a removed value reappears | Riak, Redis Enterprise, Akka |
 //!
-//! [`Value`] is any of them but text, for a store that holds one for each key: it takes an [`Update`] of a
-//! user, returns the delta for the other replicas, and merges theirs.
+//! [`Value`] holds any of these types except text, so that a store can keep one value per key. It
+//! applies a user's [`Update`], returns the delta to send to the other replicas, and merges the
+//! deltas that they send.
 //!
-//! # Removing
+//! # Removing elements
 //!
-//! Union can't remove anything: the element comes back from the next replica that still has it. So a
-//! set must tell "not yet added" from "removed". Either it keeps a tombstone for each remove, or it
-//! gives each add a [dot](crate::versioning::Dot) and knows which dots it has seen. An element whose
-//! dot was seen and that is not there was removed. `dot_store.rs` tells how.
+//! A set that merges by union cannot remove elements, because the next merge with a replica that
+//! still has an element restores it. A set must therefore distinguish "not yet added" from
+//! "removed". It can either keep a tombstone for each remove, or give each add a
+//! [dot](crate::versioning::Dot) and track the dots that it has seen. An element is known to have
+//! been removed if it is absent although its dot has been seen. See `dot_store.rs` for details.
 //!
-//! Tombstones can go as soon as all replicas know of the remove, which [`Stability`] finds out.
+//! A tombstone can be discarded once all replicas have seen the remove. [`Stability`] detects when
+//! that is the case.
 //!
 //! # Invariants
 //!
-//! - Merging is commutative, associative and idempotent, and never forgets an update. Replicas that
-//!   know the same updates are equal, with equal encodings.
-//! - An observed remove takes away the updates that its replica knew, and no other.
-//! - An actor is one replica and never uses a dot twice. A replica must have an update on disk before
-//!   it sends it. If it has lost its disk, it comes back as a new actor.
-//! - Decoding accepts exactly the bytes that encoding writes.
+//! - Merging is commutative, associative and idempotent, and never loses an update. Replicas that
+//!   have seen the same updates have equal states and equal encodings.
+//! - An observed remove cancels exactly the updates that its replica had seen.
+//! - An actor is a single replica and never reuses a dot. A replica must store an update on disk
+//!   before sending it. A replica that loses its disk rejoins as a new actor.
+//! - Decoding accepts exactly the byte sequences that encoding produces.
 
 mod add_wins_set;
 mod bounded_counter;

@@ -1,4 +1,5 @@
-//! Types that replicate by operations, which [`CausalBroadcast`](super::CausalBroadcast) delivers.
+//! Operation-based data types, whose operations are delivered by
+//! [`CausalBroadcast`](super::CausalBroadcast).
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -7,23 +8,23 @@ use super::encoding::{DOT_BYTES, DecodeError, Encode, Reader, push_count, push_d
 use super::operations::Operation;
 use crate::versioning::Dot;
 
-/// A counter that goes up and down, as a single number.
+/// A counter that can be incremented and decremented, stored as a single number.
 ///
-/// [`UpDownCounter`](super::UpDownCounter) needs two numbers for each replica to tell what it has
-/// counted already. Here the delivery knows that. Its anomaly: an operation that is applied twice
-/// counts twice, and one that is lost is never made up for.
+/// [`UpDownCounter`](super::UpDownCounter) needs two numbers per replica to track what it has
+/// already counted. This type relies on the delivery layer instead. The anomaly is that a
+/// duplicated operation is counted twice, and a lost operation is never recovered.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct OperationCounter {
     value: i128,
 }
 
 impl OperationCounter {
-    /// Adds the amount, which is negative for a decrement.
+    /// Adds the operation's amount, which is negative for a decrement.
     pub fn apply(&mut self, operation: &Operation<i64>) {
         self.value += i128::from(operation.payload);
     }
 
-    /// All increments minus all decrements.
+    /// Returns the sum of all increments minus the sum of all decrements.
     pub const fn value(self) -> i128 {
         self.value
     }
@@ -31,12 +32,13 @@ impl OperationCounter {
 
 /// An observed-remove set in which adds win, without tombstones and without a causal context.
 ///
-/// It has the same elements as an [`AddWinsSet`](super::AddWinsSet) after the same updates. A remove
-/// names the adds that it has seen, and causal order guarantees that those are there. Its anomaly:
-/// if a remove comes first, it finds nothing, and the element stays for ever.
+/// Given the same updates, it has the same elements as an [`AddWinsSet`](super::AddWinsSet). A
+/// remove lists the adds that it has seen, and causal delivery guarantees that those adds have
+/// already been applied. The anomaly is that a remove delivered before its add has no effect, so
+/// the element stays permanently.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct OperationSet {
-    /// The adds of each element, sorted. None has no add.
+    /// The sorted dots of each element's adds. Every element has at least one add.
     elements: OrdMap<Bytes, Vec<Dot>>,
 }
 
@@ -44,25 +46,25 @@ pub struct OperationSet {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct SetOperation {
     element: Bytes,
-    /// Whether it adds the element, or removes it.
+    /// `true` for an add, and `false` for a remove.
     is_add: bool,
-    /// The adds that it replaces or removes.
+    /// The adds that this operation replaces or removes.
     observed: Vec<Dot>,
 }
 
 impl OperationSet {
-    /// The operation that adds `element`. It has to be sent and [applied](Self::apply) before the
-    /// next one is made.
+    /// Returns the operation that adds `element`. The operation must be sent and
+    /// [applied](Self::apply) before the next one is created.
     pub fn add(&self, element: &Bytes) -> SetOperation {
         self.operation(element, true)
     }
 
-    /// The operation that removes `element`.
+    /// Returns the operation that removes `element`.
     pub fn remove(&self, element: &Bytes) -> SetOperation {
         self.operation(element, false)
     }
 
-    /// Applies an operation of any replica.
+    /// Applies a local or remote operation.
     pub fn apply(&mut self, operation: &Operation<SetOperation>) {
         let SetOperation {
             element,
@@ -80,12 +82,12 @@ impl OperationSet {
         }
     }
 
-    /// Whether it has the element.
+    /// Returns whether the set contains `element`.
     pub fn contains(&self, element: &[u8]) -> bool {
         self.elements.contains_key(element)
     }
 
-    /// The elements, sorted.
+    /// Returns the elements in sorted order.
     pub fn iter(&self) -> impl Iterator<Item = &Bytes> {
         self.elements.keys()
     }
@@ -121,7 +123,8 @@ impl Encode for OperationSet {
         4 + elements.sum::<usize>()
     }
 
-    /// Appends the number of elements (u32), then the length (u32), the bytes and the adds of each.
+    /// Appends the number of elements (u32). Each element follows as its length (u32), its bytes
+    /// and the dots of its adds.
     fn encode(&self, out: &mut Vec<u8>) {
         push_count(self.elements.len(), out);
         for (element, adds) in &self.elements {
@@ -147,7 +150,7 @@ impl Encode for OperationSet {
     }
 }
 
-/// The amount of a counter's operation.
+/// The encoding of the amount in a counter operation.
 impl Encode for i64 {
     fn size_bytes(&self) -> usize {
         8
@@ -167,8 +170,8 @@ impl Encode for SetOperation {
         self.element.size_bytes() + 1 + self.observed.size_bytes()
     }
 
-    /// Appends the element with its length (u32), whether it is added (u8), and the dots that are
-    /// replaced.
+    /// Appends the element with its length (u32), a flag that indicates an add (u8), and the
+    /// replaced dots.
     fn encode(&self, out: &mut Vec<u8>) {
         self.element.encode(out);
         out.push(u8::from(self.is_add));
@@ -186,13 +189,13 @@ impl Encode for SetOperation {
     }
 }
 
-/// Sorted dots.
+/// The encoding of a sorted list of dots.
 impl Encode for Vec<Dot> {
     fn size_bytes(&self) -> usize {
         4 + self.len() * DOT_BYTES
     }
 
-    /// Appends their number (u32), then the actor (u32) and counter (u64) of each.
+    /// Appends the number of dots (u32), then the actor (u32) and counter (u64) of each dot.
     fn encode(&self, out: &mut Vec<u8>) {
         push_count(self.len(), out);
         self.iter().for_each(|dot| push_dot(*dot, out));

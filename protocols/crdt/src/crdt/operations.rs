@@ -1,25 +1,26 @@
-//! Delivers operations to each replica exactly once and in causal order.
+//! Causal broadcast, which delivers operations to each replica exactly once and in causal order.
 
 use std::collections::BTreeMap;
 
 use super::encoding::{DOT_BYTES, DecodeError, Encode, Reader, push_dot};
 use crate::versioning::{ActorId, Dot, VersionVector};
 
-/// An operation on its way to the other replicas.
+/// An operation that is being broadcast to the other replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Operation<P> {
-    /// Its number at the replica where a user did it.
+    /// The dot that the originating replica assigned to the operation.
     pub dot: Dot,
-    /// The operations that this replica had applied before. They must come first everywhere.
+    /// The operations that the originating replica had already applied. Every replica must apply
+    /// them before this operation.
     pub past: VersionVector,
-    /// What to do.
+    /// The update to apply.
     pub payload: P,
 }
 
-/// The end of a causal broadcast at one replica.
+/// One replica's endpoint of a causal broadcast.
 ///
-/// One is enough for all values of the replica, which is the advantage over states: those carry
-/// their own causal context, each of them.
+/// A single endpoint serves all of a replica's values. This is an advantage over state-based types,
+/// in which each value carries its own causal context.
 ///
 /// ```text
 ///   from the network      3:2        1:1        1:1        3:1
@@ -30,8 +31,8 @@ pub struct Operation<P> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CausalBroadcast<P> {
     applied: VersionVector,
-    /// Operations that came before one of their past. A lost message holds up all that follow from
-    /// it, so there can be as many as others send until it is sent again.
+    /// The operations that arrived before one of their dependencies. A lost message blocks every
+    /// operation that depends on it, so this buffer can keep growing until the message is resent.
     waiting: BTreeMap<Dot, Operation<P>>,
 }
 
@@ -45,8 +46,8 @@ impl<P> Default for CausalBroadcast<P> {
 }
 
 impl<P> CausalBroadcast<P> {
-    /// Gives an operation of the replica `actor` its place. The replica applies it at once, and
-    /// sends it to all others.
+    /// Assigns a dot and causal dependencies to a new operation of the replica `actor`. The replica
+    /// applies the operation immediately and sends it to all other replicas.
     pub fn send(&mut self, actor: ActorId, payload: P) -> Operation<P> {
         let past = self.applied.clone();
         let counter = self.applied.increment(actor);
@@ -57,8 +58,9 @@ impl<P> CausalBroadcast<P> {
         }
     }
 
-    /// Takes an operation of another replica, and returns what can be applied now, in order. That is
-    /// nothing if the operation has come before, or has to wait.
+    /// Receives an operation from another replica, and returns the operations that can now be
+    /// applied, in order. The result is empty if the operation is a duplicate or must wait for its
+    /// dependencies.
     pub fn receive(&mut self, operation: Operation<P>) -> Vec<Operation<P>> {
         if !self.applied.contains(operation.dot) {
             self.waiting.insert(operation.dot, operation);
@@ -71,12 +73,12 @@ impl<P> CausalBroadcast<P> {
         ready
     }
 
-    /// The operations that were applied.
+    /// Returns the version vector of the operations that have been applied.
     pub fn applied(&self) -> &VersionVector {
         &self.applied
     }
 
-    /// The number of operations that wait for others.
+    /// Returns the number of operations that are waiting for their dependencies.
     pub fn waiting_count(&self) -> usize {
         self.waiting.len()
     }
@@ -105,7 +107,8 @@ impl<P: Encode> Encode for Operation<P> {
 
     fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let (dot, past) = (reader.dot()?, reader.vector()?);
-        // A replica applies all of its own operations, one after the other.
+        // A replica applies all of its own operations in order, so the dot must directly follow the
+        // actor's entry in `past`.
         if dot.counter.checked_sub(1) != Some(past.get(dot.actor)) {
             return Err(DecodeError::UnexpectedDot(dot));
         }

@@ -1,4 +1,4 @@
-//! Registers: one value that writes replace.
+//! Registers, which hold a single value that each write replaces.
 
 use bytes::Bytes;
 use seedbed_sim::WallTime;
@@ -9,19 +9,20 @@ use super::encoding::{DecodeError, Encode, Reader};
 use super::mergeable::Mergeable;
 use crate::versioning::{ActorId, HybridTimestamp, LamportTimestamp};
 
-/// A register that keeps the write with the greatest timestamp: a [`WallTime`], a
+/// A register that keeps the write with the greatest timestamp. The timestamp is a [`WallTime`], a
 /// [`LamportTimestamp`] or a [`HybridTimestamp`].
 ///
-/// It is the simplest type, and the one that loses data: of concurrent writes all but one are gone,
-/// and nobody is told. With wall clocks, a write can even lose against an older one that its client
-/// has read, if that came from a replica whose clock was ahead. Logical and hybrid clocks exclude
-/// that.
+/// This is the simplest type, but it loses data, because it silently discards all but one of any
+/// concurrent writes. With wall clocks, a write can even lose to an older write that its client has
+/// read, if the older write came from a replica whose clock was ahead. Logical and hybrid clocks
+/// prevent this.
 ///
-/// Cassandra does this for each cell and Redis Enterprise for each string, both with wall clocks.
-/// Akka has it as `LWWRegister`.
+/// Cassandra uses this rule for each cell and Redis Enterprise for each string, both with wall
+/// clocks. Akka provides the type as `LWWRegister`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct LastWriterWinsRegister<T> {
-    /// Greater tuples win, so that writes with equal timestamps are decided everywhere alike.
+    /// The timestamp and value of the winning write. The greater tuple wins, so all replicas break
+    /// timestamp ties in the same way.
     latest: Option<(T, Bytes)>,
 }
 
@@ -40,12 +41,12 @@ impl<T: Encode + Copy + Ord> LastWriterWinsRegister<T> {
         delta
     }
 
-    /// The latest value, if there was a write.
+    /// Returns the latest value, or `None` if the register was never written.
     pub fn value(&self) -> Option<&Bytes> {
         self.latest.as_ref().map(|(_, value)| value)
     }
 
-    /// The timestamp of the latest value.
+    /// Returns the timestamp of the latest value.
     pub fn time(&self) -> Option<T> {
         self.latest.as_ref().map(|(time, _)| *time)
     }
@@ -69,8 +70,8 @@ impl<T: Encode + Copy + Ord> Encode for LastWriterWinsRegister<T> {
         1 + latest.map_or(0, |(time, value)| time.size_bytes() + value.size_bytes())
     }
 
-    /// Appends whether there was a write (u8), and then its timestamp, and the length (u32) and the
-    /// bytes of its value.
+    /// Appends a flag (u8) that indicates whether the register was written. If it was, the
+    /// timestamp follows, then the length (u32) and bytes of the value.
     fn encode(&self, out: &mut Vec<u8>) {
         out.push(u8::from(self.latest.is_some()));
         if let Some((time, value)) = &self.latest {
@@ -136,31 +137,33 @@ impl Encode for HybridTimestamp {
     }
 }
 
-/// A register that keeps all concurrent writes, and leaves the choice to whoever reads them.
+/// A register that keeps all concurrent writes and lets the reader choose between them.
 ///
-/// No write is lost. But the register is a set as soon as there is a conflict, and clients have to
-/// deal with that. If they merge the values by themselves, what one of them has removed can return,
-/// as in the shopping carts of Dynamo.
+/// No write is lost, but after a conflict the register holds a set of values, which clients must
+/// handle. If clients merge the values themselves, an item that one client removed can reappear, as
+/// in Dynamo's shopping carts.
 ///
-/// Siblings in Riak and conflicting properties in Automerge are of this type. It decides like
-/// [`DottedVersions`](crate::versioning::DottedVersions), which suit a store whose clients send
-/// the context of their read along, and which have no deltas.
+/// Siblings in Riak and conflicting properties in Automerge are of this type. The register resolves
+/// conflicts in the same way as [`DottedVersions`](crate::versioning::DottedVersions). That type
+/// has no deltas, and suits stores in which each write carries the context of the client's read.
 pub type MultiValueRegister = Causal<Dots<Bytes>>;
 
 impl MultiValueRegister {
-    /// Writes `value` at the replica `actor`. It replaces the values that the replica has.
+    /// Writes `value` at the replica `actor`, replacing all values that the replica currently
+    /// holds.
     pub fn put(&mut self, actor: ActorId, value: Bytes) -> Self {
         self.update(actor, |values, dot| values.replace(dot, value))
     }
 
-    /// The values, sorted by the dots of their writes. More than one is a conflict.
+    /// Returns the values, sorted by the dots of their writes. More than one value indicates a
+    /// conflict.
     pub fn values(&self) -> Vec<&Bytes> {
         self.store.values()
     }
 }
 
 impl Dots<Bytes> {
-    /// The values of a register, sorted by the dots of their writes.
+    /// Returns the values of a register, sorted by the dots of their writes.
     pub fn values(&self) -> Vec<&Bytes> {
         self.iter().map(|(_, value)| value).collect()
     }

@@ -1,4 +1,4 @@
-//! The set in which a remove beats the adds that it has not seen.
+//! A set in which a remove wins over the adds that it has not seen.
 
 use bytes::Bytes;
 
@@ -8,20 +8,20 @@ use super::dots::Dots;
 use super::encoding::{DecodeError, Encode, Reader};
 use crate::versioning::{ActorId, VersionVector};
 
-/// A set in which a remove also beats concurrent adds: for permissions and memberships, where it is
-/// worse to keep somebody than to have to add them again.
+/// A set in which a remove also wins over concurrent adds. It suits permissions and memberships,
+/// where wrongly keeping a member is worse than having to add the member again.
 ///
-/// Its anomaly is a lost add: a user adds an element, sees it, and it disappears without anybody
-/// having seen and removed it.
+/// The anomaly is a lost add. A user adds an element and sees it in the set, but the element later
+/// disappears, even though nobody removed it after seeing that add.
 ///
-/// A remove must be remembered, since adds that it beats can still be on their way. So a removed
-/// element takes space until [`collect`](Self::collect) finds that all replicas know of the remove,
-/// or until somebody adds it again.
+/// The set must remember each remove, because adds that the remove overrides may still be in
+/// flight. A removed element therefore occupies space until [`collect`](Self::collect) finds that
+/// all replicas have seen the remove, or until the element is added again.
 ///
-/// AntidoteDB has it, beside a set in which adds win.
+/// AntidoteDB provides this type as well as an add-wins set.
 pub type RemoveWinsSet = Causal<DotMap<Dots<Mark>>>;
 
-/// What an update said of an element.
+/// The effect of an update on an element.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Mark {
     /// The element was added.
@@ -31,46 +31,46 @@ pub enum Mark {
 }
 
 impl RemoveWinsSet {
-    /// Adds `element` at the replica `actor`. It cancels the removes that the replica knows.
+    /// Adds `element` at the replica `actor`, cancelling the removes that the replica has seen.
     pub fn add(&mut self, actor: ActorId, element: &Bytes) -> Self {
         self.mark(actor, element, Mark::Added)
     }
 
-    /// Removes `element` at the replica `actor`, even if the replica doesn't have it: another one
-    /// may be adding it.
+    /// Removes `element` at the replica `actor`. The remove is recorded even if the replica does
+    /// not have the element, because another replica may be adding it concurrently.
     pub fn remove(&mut self, actor: ActorId, element: &Bytes) -> Self {
         self.mark(actor, element, Mark::Removed)
     }
 
-    /// Whether it has the element.
+    /// Returns whether the set contains `element`.
     pub fn contains(&self, element: &[u8]) -> bool {
         self.store.get(element).is_some_and(is_present)
     }
 
-    /// The elements, sorted.
+    /// Returns the elements in sorted order.
     pub fn iter(&self) -> impl Iterator<Item = &Bytes> {
         let present = self.store.iter().filter(|(_, marks)| is_present(marks));
         present.map(|(element, _)| element)
     }
 
-    /// The number of removed elements that take space.
+    /// Returns the number of removed elements that still occupy space.
     pub fn tombstone_count(&self) -> usize {
         let removed = self.store.iter().filter(|(_, marks)| !is_present(marks));
         removed.count()
     }
 
-    /// Forgets removed elements whose remove is [`stable`](super::Stability): no add that it must
-    /// beat can still arrive. If `stable` claims more than that, such an add brings the element
-    /// back.
+    /// Discards the tombstones of [`stable`](super::Stability) removes. A remove is stable once
+    /// none of the adds that it must override can still arrive. If `stable` includes a remove too
+    /// early, a late add restores the element.
     ///
-    /// That is an update like any other, by the replica `actor`: replicas that still had the remove
-    /// would let it beat the next add, too. Returns `None` if there is nothing to forget. Updates
-    /// must arrive in causal order where this is used, as they do in whole states. Otherwise an add
-    /// that follows the collection at one replica can come before it at another one, which then
-    /// takes it for one that the remove beats.
+    /// The collection is recorded as an ordinary update by the replica `actor`, because any replica
+    /// that kept the remove would let it override the next add as well. Returns `None` if there is
+    /// nothing to discard. This method requires updates to arrive in causal order, as they do when
+    /// whole states are merged. Otherwise, an add made after the collection could reach another
+    /// replica before the collection does, and the remove would wrongly override the add there.
     pub fn collect(&mut self, actor: ActorId, stable: &VersionVector) -> Option<Self> {
-        // Several replicas may have removed the element, and an add can know of one of the removes
-        // alone. The others must still beat it.
+        // Several replicas may have removed the element, and an add may have seen only one of those
+        // removes. The other removes must still override that add.
         let is_stable = |marks: &Dots<Mark>| {
             let mut removes = marks.iter().filter(|(_, mark)| *mark == Mark::Removed);
             !is_present(marks) && removes.all(|(dot, _)| stable.contains(*dot))

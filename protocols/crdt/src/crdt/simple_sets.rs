@@ -1,4 +1,4 @@
-//! Sets without causality: merging is union.
+//! Sets that do not track causality and are merged by taking their union.
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -7,10 +7,10 @@ use super::encoding::{DecodeError, Encode, Reader, push_bytes, push_count};
 use super::mergeable::Mergeable;
 use super::union::unite;
 
-/// A set whose elements are never removed (G-set), for events, votes or the identifiers of messages
-/// that were handled.
+/// A set whose elements are never removed (G-set). It suits events, votes or the identifiers of
+/// messages that have been handled.
 ///
-/// Its anomaly is that it only grows. Akka has it as `GSet`.
+/// Its drawback is that it can only grow. Akka provides it as `GSet`.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct GrowOnlySet {
     elements: OrdMap<Bytes, ()>,
@@ -24,22 +24,22 @@ impl GrowOnlySet {
         Self { elements }
     }
 
-    /// Whether it has the element.
+    /// Returns whether the set contains `element`.
     pub fn contains(&self, element: &[u8]) -> bool {
         self.elements.contains_key(element)
     }
 
-    /// The elements, sorted.
+    /// Returns the elements in sorted order.
     pub fn iter(&self) -> impl Iterator<Item = &Bytes> {
         self.elements.keys()
     }
 
-    /// The number of elements.
+    /// Returns the number of elements.
     pub fn len(&self) -> usize {
         self.elements.len()
     }
 
-    /// Whether it has no element.
+    /// Returns whether the set is empty.
     pub fn is_empty(&self) -> bool {
         self.elements.is_empty()
     }
@@ -52,7 +52,7 @@ impl Mergeable for GrowOnlySet {
 }
 
 impl Encode for GrowOnlySet {
-    /// Appends the number of elements (u32), then the length (u32) and the bytes of each.
+    /// Appends the number of elements (u32), followed by each element's length (u32) and bytes.
     fn encode(&self, out: &mut Vec<u8>) {
         push_count(self.len(), out);
         self.iter().for_each(|element| push_bytes(element, out));
@@ -79,11 +79,11 @@ impl Encode for GrowOnlySet {
     }
 }
 
-/// A set whose elements can be added once and removed once (2P-set), for tasks that are done or
-/// tokens that are revoked.
+/// A set whose elements can be added once and removed once (2P-set). It suits completed tasks or
+/// revoked tokens.
 ///
-/// It is two sets that only grow. Its anomaly: a removed element never comes back, whoever adds it,
-/// and it takes space for ever.
+/// It consists of two grow-only sets. Its anomaly is that a removed element can never be added
+/// again by any replica, and takes up space forever.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct TwoPhaseSet {
     added: GrowOnlySet,
@@ -91,7 +91,7 @@ pub struct TwoPhaseSet {
 }
 
 impl TwoPhaseSet {
-    /// Adds `element`. It has no effect if the element was removed, here or elsewhere.
+    /// Adds `element`. This has no effect if any replica has removed the element.
     pub fn add(&mut self, element: Bytes) -> Self {
         Self {
             added: self.added.add(element),
@@ -99,7 +99,7 @@ impl TwoPhaseSet {
         }
     }
 
-    /// Removes `element` for ever, even if nobody has added it yet.
+    /// Removes `element` permanently, even if it has not been added yet.
     pub fn remove(&mut self, element: Bytes) -> Self {
         Self {
             added: GrowOnlySet::default(),
@@ -107,12 +107,12 @@ impl TwoPhaseSet {
         }
     }
 
-    /// Whether it has the element.
+    /// Returns whether the set contains `element`.
     pub fn contains(&self, element: &[u8]) -> bool {
         self.added.contains(element) && !self.removed.contains(element)
     }
 
-    /// The elements, sorted.
+    /// Returns the elements in sorted order.
     pub fn iter(&self) -> impl Iterator<Item = &Bytes> {
         let added = self.added.iter();
         added.filter(|element| !self.removed.contains(element))
@@ -127,7 +127,7 @@ impl Mergeable for TwoPhaseSet {
 }
 
 impl Encode for TwoPhaseSet {
-    /// Appends the elements that were added, and then those that were removed.
+    /// Appends the added elements, followed by the removed elements.
     fn encode(&self, out: &mut Vec<u8>) {
         self.added.encode(out);
         self.removed.encode(out);

@@ -1,14 +1,14 @@
-//! Causal stability: which updates have reached all replicas.
+//! Causal stability, which determines which updates have reached all replicas.
 
 use std::collections::BTreeMap;
 
 use crate::versioning::{ActorId, VersionVector};
 
-/// What each replica is known to have seen.
+/// A record of the updates that each replica is known to have seen.
 ///
-/// An update is *causally stable* as soon as all replicas have it: everything that arrives from now
-/// on was written by somebody who knew of it. Then nothing concurrent to it can come any more, and
-/// what was kept to decide such conflicts, above all tombstones, can go.
+/// An update is *causally stable* once all replicas have it, so that every update that arrives
+/// later was written with knowledge of it. No concurrent update can arrive after that point. The
+/// metadata kept to resolve such conflicts, mainly tombstones, can then be discarded.
 ///
 /// ```text
 ///   replica   has seen
@@ -17,15 +17,17 @@ use crate::versioning::{ActorId, VersionVector};
 ///      3      {1:7, 2:3, 3:2}
 /// ```
 ///
-/// One replica that is down or cut off stops it for all. That is why systems with tombstones either
-/// let them pile up, or drop them after a time and risk that removed data comes back.
+/// A single replica that is down or partitioned stops stability from advancing on all replicas.
+/// Systems with tombstones therefore either let them accumulate, or drop them after a while at the
+/// risk that removed data reappears.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Stability {
     known: BTreeMap<ActorId, VersionVector>,
 }
 
 impl Stability {
-    /// Nothing is known of the `replicas`, which must be all that accept updates.
+    /// Creates a tracker with no recorded updates. `replicas` must include every replica that
+    /// accepts updates.
     pub fn new(replicas: impl IntoIterator<Item = ActorId>) -> Self {
         let known = replicas.into_iter();
         let known = known.map(|replica| (replica, VersionVector::default()));
@@ -34,9 +36,9 @@ impl Stability {
         }
     }
 
-    /// Notes that `replica` has seen these updates. Of another replica, note only what came with a
-    /// state that was merged, or with the last of its deltas. Otherwise it may have written
-    /// something, before it saw them, that has not arrived.
+    /// Records that `replica` has seen the updates in `seen`. For a remote replica, record only a
+    /// vector that came with a merged state or with that replica's last delta. Otherwise, a write
+    /// that the replica made before it saw these updates may still be in flight.
     pub fn record(&mut self, replica: ActorId, seen: &VersionVector) {
         self.known.entry(replica).or_default().join(seen);
     }
@@ -46,7 +48,7 @@ impl Stability {
         self.known.remove(&replica);
     }
 
-    /// The updates that all replicas have seen.
+    /// Returns the updates that all replicas have seen.
     pub fn stable(&self) -> VersionVector {
         let mut vectors = self.known.values();
         let Some(first) = vectors.next() else {

@@ -1,4 +1,4 @@
-//! The observed-remove set with tombstones: the first design, and what it costs.
+//! The original, tombstone-based design of the observed-remove set, and the costs of that design.
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -11,24 +11,26 @@ use crate::versioning::{ActorId, Dot, VersionVector};
 
 /// An observed-remove set that remembers each removed add as a tombstone.
 ///
-/// It has the same elements as an [`AddWinsSet`](super::AddWinsSet) after the same updates. But
-/// merging is a union of adds and tombstones, and does not look at what the other replica knows. So
-/// a tombstone must stay until all replicas have it. If one forgets it too early, the next merge
-/// with a replica that still has the add brings the element back, which is its anomaly.
+/// After the same updates, it has the same elements as an [`AddWinsSet`](super::AddWinsSet).
+/// However, merging takes the union of the adds and tombstones and ignores what the other replica
+/// has seen, so a tombstone must be kept until all replicas have it. The set's anomaly occurs when
+/// a replica discards a tombstone too early: the next merge with a replica that still has the add
+/// resurrects the element.
 ///
-/// This is the set of Shapiro, Preguiça, Baquero and Zawirski, "A comprehensive study of Convergent
-/// and Commutative Replicated Data Types" (2011). Deletes in Cassandra have the same problem: their
-/// tombstones are collected after `gc_grace_seconds`, and a replica that was down for longer brings
-/// deleted rows back.
+/// This set is described by Shapiro, Preguiça, Baquero and Zawirski, "A comprehensive study of
+/// Convergent and Commutative Replicated Data Types" (2011). Deletes in Cassandra have the same
+/// problem. Their tombstones are collected after `gc_grace_seconds`, and a replica that was down
+/// for longer resurrects deleted rows.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct TombstoneSet {
-    /// For each add, the update that removed it.
+    /// Maps each add to the update that removed it, if any.
     adds: OrdMap<Add, Option<Dot>>,
-    /// Numbers the updates and tells which ones have arrived. It decides nothing.
+    /// The causal context, which numbers updates and tracks which of them have arrived. It is not
+    /// used to resolve conflicts.
     context: CausalContext,
 }
 
-/// One add of an element.
+/// A single add operation for an element.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 struct Add {
     element: Bytes,
@@ -48,18 +50,19 @@ impl TombstoneSet {
         Self::delta(adds, dot)
     }
 
-    /// Removes `element` at the replica `actor`, with all adds that the replica knows.
+    /// Removes `element` at the replica `actor`, cancelling every add of it that the replica has
+    /// seen.
     pub fn remove(&mut self, actor: ActorId, element: &Bytes) -> Self {
         let dot = self.context.next_dot(actor);
         Self::delta(self.entomb(element, dot), dot)
     }
 
-    /// Whether it has the element.
+    /// Returns whether the set contains `element`.
     pub fn contains(&self, element: &Bytes) -> bool {
         self.adds_of(element).any(|(_, removal)| removal.is_none())
     }
 
-    /// The elements, sorted.
+    /// Returns the elements in sorted order.
     pub fn iter(&self) -> impl Iterator<Item = &Bytes> {
         let present = self.adds.iter().filter(|(_, removal)| removal.is_none());
         let mut last = None;
@@ -67,7 +70,7 @@ impl TombstoneSet {
         elements.filter(move |element| last.replace(*element) != Some(*element))
     }
 
-    /// The number of tombstones.
+    /// Returns the number of tombstones.
     pub fn tombstone_count(&self) -> usize {
         self.adds
             .values()
@@ -75,13 +78,13 @@ impl TombstoneSet {
             .count()
     }
 
-    /// The updates that are known, up to the first gap of each replica.
+    /// Returns the known updates, up to the first gap in each replica's sequence.
     pub fn known(&self) -> &VersionVector {
         self.context.vector()
     }
 
-    /// Forgets the tombstones whose removal is [`stable`](super::Stability). States that were sent
-    /// before must have arrived, since they can contain the add alone.
+    /// Discards the tombstones whose removal is [`stable`](super::Stability). All states sent
+    /// earlier must already have arrived, because they may contain an add without its tombstone.
     pub fn collect(&mut self, stable: &VersionVector) {
         let is_stable = |removal: &Option<Dot>| removal.is_some_and(|dot| stable.contains(dot));
         let collected = self.adds.iter().filter(|(_, removal)| is_stable(removal));
@@ -91,7 +94,7 @@ impl TombstoneSet {
         }
     }
 
-    /// Makes tombstones of all adds of the element that are left, and returns those.
+    /// Turns all remaining adds of `element` into tombstones, and returns the new tombstones.
     fn entomb(&mut self, element: &Bytes, removal: Dot) -> OrdMap<Add, Option<Dot>> {
         let present = self
             .adds_of(element)
@@ -122,16 +125,17 @@ impl TombstoneSet {
 
 impl Mergeable for TombstoneSet {
     fn merge(&mut self, other: &Self) {
-        // An add can be removed by several replicas. Any order will do to choose one of them.
+        // Several replicas can remove the same add. Any ordering can be used to pick one of the
+        // removals.
         unite(&mut self.adds, &other.adds);
         self.context.join(&other.context);
     }
 }
 
 impl Encode for TombstoneSet {
-    /// Appends the context, the number of adds (u32), and for each: the length (u32) and the bytes
-    /// of the element, the actor (u32) and counter (u64) of its dot, whether it was removed (u8),
-    /// and the dot of the removal.
+    /// Appends the context and the number of adds (u32), followed by each add. An add consists of
+    /// the element's length (u32) and bytes, its dot's actor (u32) and counter (u64), a removal
+    /// flag (u8), and the dot of the removal, if any.
     fn encode(&self, out: &mut Vec<u8>) {
         self.context.encode(out);
         push_count(self.adds.len(), out);
@@ -157,7 +161,7 @@ impl Encode for TombstoneSet {
             }
             let is_removed = reader.flag()?;
             let removal = is_removed.then(|| reader.dot()).transpose()?;
-            // A delta can remove an add that it has not seen.
+            // A delta can remove an add that is not in the delta's own context.
             let newest = removal.unwrap_or(dot);
             if !context.contains(newest) {
                 return Err(DecodeError::UnexpectedDot(newest));

@@ -1,13 +1,13 @@
-//! Merges maps whose entries are never removed.
+//! Merging of maps whose entries are never removed.
 
 use imbl::OrdMap;
 use imbl::ordmap::DiffItem;
 
-/// How many times larger than another state one must be for which looking up each entry of the
-/// other one beats comparing the two.
+/// The size ratio between two states above which looking up each entry of the smaller state is
+/// faster than diffing the two.
 pub(super) const DELTA_RATIO: usize = 8;
 
-/// Adds the entries of `theirs` to `ours`. Of two values for a key, the greater one stays.
+/// Adds the entries of `theirs` to `ours`. If both have a key, the greater value is kept.
 pub(super) fn unite<K: Clone + Ord, V: Clone + Ord>(
     ours: &mut OrdMap<K, V>,
     theirs: &OrdMap<K, V>,
@@ -21,7 +21,7 @@ pub(super) fn unite<K: Clone + Ord, V: Clone + Ord>(
         return;
     }
     let (mut news, mut has_more) = (Vec::new(), false);
-    // Nodes that both trees share, since one was cloned from the other, are skipped.
+    // The diff skips nodes that the trees share because one was cloned from the other.
     for difference in ours.diff(theirs) {
         match difference {
             DiffItem::Add(key, value) => news.push((key.clone(), value.clone())),
@@ -34,7 +34,7 @@ pub(super) fn unite<K: Clone + Ord, V: Clone + Ord>(
     if has_more {
         ours.extend(news);
     } else {
-        // The same entries, but in nodes that the next merge can skip.
+        // Cloning gives the same entries, but in shared nodes that the next merge can skip.
         ours.clone_from(theirs);
     }
 }

@@ -1,4 +1,4 @@
-//! What users can do to a value.
+//! The updates that users can apply to a value.
 
 use bytes::Bytes;
 
@@ -13,40 +13,41 @@ pub enum Update {
     Increment(u64),
     /// Subtracts from a counter.
     Decrement(u64),
-    /// Gives rights to decrement a bounded counter to another replica.
+    /// Transfers decrement rights on a bounded counter to another replica.
     Transfer {
-        /// The replica that gets them.
+        /// The replica that receives the rights.
         to: ActorId,
-        /// How much it can decrement with them.
+        /// The number of rights to transfer. Each right allows the counter to be decremented by
+        /// one.
         amount: u64,
     },
-    /// Writes a register.
+    /// Writes a value to a register.
     Put(Bytes),
     /// Adds an element to a set.
     Add(Bytes),
     /// Removes an element from a set.
     Remove(Bytes),
-    /// Updates a field of a map. The update decides which type the field has.
+    /// Updates a field of a map. The update determines the field's type.
     Field {
         /// The name of the field.
         name: Bytes,
-        /// What to do to the field.
+        /// The update to apply to the field.
         update: Box<Update>,
     },
-    /// Removes the fields of a map that have this name, whatever their types.
+    /// Removes all fields with this name from a map, regardless of their types.
     RemoveField(Bytes),
 }
 
-/// Why an update is refused.
+/// The reason why an update was rejected.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum UpdateError {
-    /// The type of the value has no such update.
+    /// The value's type does not support this update.
     #[error("this type does not support that update")]
     WrongType,
-    /// The field is in too many maps.
+    /// The field is nested in too many maps.
     #[error("a field can be nested in at most {NESTING_MAX} maps")]
     NestedTooDeeply,
-    /// The replica may not decrement a bounded counter that far, or has no such rights to give.
+    /// The replica has insufficient rights for this decrement or transfer on a bounded counter.
     #[error(transparent)]
     InsufficientRights(#[from] InsufficientRights),
 }

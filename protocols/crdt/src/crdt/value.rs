@@ -1,4 +1,4 @@
-//! The value of a key in a replicated store, of any type.
+//! The value of a key in a replicated store, which can be of any CRDT type.
 
 use std::fmt;
 
@@ -16,13 +16,13 @@ use super::tombstone_set::TombstoneSet;
 use super::update::{Update, UpdateError};
 use crate::versioning::{ActorId, HybridTimestamp, VersionVector};
 
-/// Makes [`Value`] and [`DataType`] from one list, and what they do alike for each type.
+/// Generates [`Value`], [`DataType`] and the methods common to all types from a single list.
 macro_rules! data_types {
     ($($(#[$doc:meta])* $variant:ident($state:ty) $name:literal,)*) => {
-        /// The value of a key whose type is chosen when a program runs.
+        /// The value of a key whose type is chosen at run time.
         ///
-        /// A replica applies the updates of its own users, sends the deltas that it gets for them
-        /// or, from time to time, the whole value, and merges what others send.
+        /// A replica applies its own users' updates and sends the resulting deltas or,
+        /// periodically, the whole value. It merges the deltas and values that other replicas send.
         #[derive(Clone, Debug, PartialEq, Eq, Hash)]
         pub enum Value {
             $($(#[$doc])* $variant($state),)*
@@ -35,10 +35,10 @@ macro_rules! data_types {
         }
 
         impl DataType {
-            /// All types.
+            /// All data types.
             pub const ALL: &[Self] = &[$(Self::$variant),*];
 
-            /// The name, as in `add-wins-set`.
+            /// Returns the name of the type, such as `add-wins-set`.
             pub const fn name(self) -> &'static str {
                 match self {
                     $(Self::$variant => $name,)*
@@ -47,24 +47,25 @@ macro_rules! data_types {
         }
 
         impl Value {
-            /// The value that nobody has updated yet.
+            /// Creates the initial value of the given type.
             pub fn new(data_type: DataType) -> Self {
                 match data_type {
                     $(DataType::$variant => Self::$variant(<$state>::default()),)*
                 }
             }
 
-            /// Its type.
+            /// Returns the type of the value.
             pub const fn data_type(&self) -> DataType {
                 match self {
                     $(Self::$variant(_) => DataType::$variant,)*
                 }
             }
 
-            /// Learns all that `other` knows: the value at another replica, or a delta.
+            /// Merges `other`, which is either another replica's value or a delta, into this value.
             ///
             /// # Errors
-            /// If the two have different types. The value stays as it is.
+            /// Returns an error if the two values have different types. This value is then left
+            /// unchanged.
             pub fn merge(&mut self, other: &Self) -> Result<(), TypeMismatch> {
                 match (&mut *self, other) {
                     $((Self::$variant(state), Self::$variant(other)) => state.merge(other),)*
@@ -78,7 +79,8 @@ macro_rules! data_types {
                 Ok(())
             }
 
-            /// Whether merging `other` would change nothing. A value of another type is not covered.
+            /// Returns whether merging `other` would have no effect. Returns `false` if `other` has
+            /// a different type.
             pub fn covers(&self, other: &Self) -> bool {
                 match (self, other) {
                     $((Self::$variant(state), Self::$variant(other)) => state.covers(other),)*
@@ -95,7 +97,7 @@ macro_rules! data_types {
                 1 + state
             }
 
-            /// Appends the index of the type in [`DataType::ALL`] (u8), and the state.
+            /// Appends the index of the type in [`DataType::ALL`] (u8), followed by the state.
             fn encode(&self, out: &mut Vec<u8>) {
                 out.push(self.data_type() as u8);
                 match self {
@@ -117,23 +119,24 @@ macro_rules! data_types {
 data_types! {
     /// A counter that only grows.
     GrowOnlyCounter(GrowOnlyCounter) "grow-only-counter",
-    /// A counter that goes up and down.
+    /// A counter that can be incremented and decremented.
     UpDownCounter(UpDownCounter) "up-down-counter",
     /// A counter that never falls below zero.
     BoundedCounter(BoundedCounter) "bounded-counter",
-    /// A register that keeps the latest write. Its timestamps suit wall clocks and hybrid clocks.
+    /// A register that keeps the latest write. Its timestamps can come from wall clocks or hybrid
+    /// clocks.
     LastWriterWinsRegister(LastWriterWinsRegister<HybridTimestamp>) "last-writer-wins-register",
     /// A register that keeps all concurrent writes.
     MultiValueRegister(MultiValueRegister) "multi-value-register",
-    /// A set that never loses an element.
+    /// A set whose elements cannot be removed.
     GrowOnlySet(GrowOnlySet) "grow-only-set",
-    /// A set whose removes are final.
+    /// A set whose removals are permanent.
     TwoPhaseSet(TwoPhaseSet) "two-phase-set",
-    /// A set in which adds win, with tombstones.
+    /// An add-wins set that uses tombstones.
     TombstoneSet(TombstoneSet) "tombstone-set",
-    /// A set in which adds win.
+    /// A set in which an add wins over a concurrent remove.
     AddWinsSet(AddWinsSet) "add-wins-set",
-    /// A set in which removes win.
+    /// A set in which a remove wins over a concurrent add.
     RemoveWinsSet(RemoveWinsSet) "remove-wins-set",
     /// A map of counters, registers, sets and maps.
     Map(Map) "map",
@@ -145,30 +148,32 @@ impl fmt::Display for DataType {
     }
 }
 
-/// Two values that can't be merged: replicas disagree on the type of a key.
+/// The error returned when two values cannot be merged because replicas disagree on the type of a
+/// key.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[error("a value of type {received} can't be merged into one of type {held}")]
 pub struct TypeMismatch {
-    /// The type of the value that stays.
+    /// The type of the local value, which is kept.
     pub held: DataType,
-    /// The type of the other one.
+    /// The type of the received value.
     pub received: DataType,
 }
 
-/// Who updates a value, and when.
+/// The replica that performs an update, and the time of the update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Origin {
-    /// The replica, which must hold the value.
+    /// The updating replica, which must hold the value.
     pub actor: ActorId,
-    /// Its clock. Only a last-writer-wins register looks at it.
+    /// The replica's clock reading. Only last-writer-wins registers use it.
     pub time: HybridTimestamp,
 }
 
 impl Value {
-    /// Applies an update by a user of the replica, and returns the delta for the others.
+    /// Applies a local user's update and returns the delta to send to the other replicas.
     ///
     /// # Errors
-    /// If the type has no such update, or the replica may not do it. The value stays as it is.
+    /// Returns an error if the type does not support the update or the replica is not allowed to
+    /// perform it. The value is then left unchanged.
     pub fn update(&mut self, origin: Origin, update: &Update) -> Result<Self, UpdateError> {
         let Origin { actor, time } = origin;
         use Update::{Add, Decrement, Increment, Put, Remove, Transfer};
@@ -221,7 +226,7 @@ impl Value {
         })
     }
 
-    /// What a user reads.
+    /// Returns the content that a user sees when reading the value.
     pub fn content(&self) -> Content {
         match self {
             Self::GrowOnlyCounter(counter) => Content::Number(counter.value() as i128),
@@ -238,8 +243,9 @@ impl Value {
         }
     }
 
-    /// The updates that the replica has seen, up to the first gap of each other one: what
-    /// [`Stability`](super::Stability) needs. Types without tombstones can do without.
+    /// Returns the updates that the replica has seen, up to the first gap in each other replica's
+    /// sequence. [`Stability`](super::Stability) needs this information. Returns `None` for types
+    /// without tombstones, which do not need to track stability.
     pub fn known(&self) -> Option<&VersionVector> {
         match self {
             Self::TombstoneSet(set) => Some(set.known()),
@@ -248,8 +254,8 @@ impl Value {
         }
     }
 
-    /// Forgets the tombstones of removes that are stable, at the replica `actor`. Returns a delta
-    /// if the others must learn of it.
+    /// Discards the tombstones of stable removes at the replica `actor`. Returns a delta if the
+    /// other replicas must be informed.
     pub fn collect(&mut self, actor: ActorId, stable: &VersionVector) -> Option<Self> {
         match self {
             Self::TombstoneSet(set) => {

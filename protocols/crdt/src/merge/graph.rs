@@ -1,4 +1,5 @@
-//! The graph of versions: who changed what, knowing which other changes.
+//! The version graph, which records each change, its author, and the changes that the author had
+//! seen.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,44 +12,47 @@ use crate::versioning::{ActorId, Dot, VersionVector};
 /// A value that a replica committed.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Version<V> {
-    /// Identifies the version: its author, and its number among the author's, from 1.
+    /// The version's ID, which consists of its author and a per-author sequence number starting
+    /// at 1.
     pub id: Dot,
-    /// The versions that the author had merged, sorted. None of them is an ancestor of another.
+    /// The sorted IDs of the versions that the author had merged. None of these versions is an
+    /// ancestor of another.
     pub parents: Vec<Dot>,
-    /// The number of all ancestors. It is greater than that of each ancestor.
+    /// The total number of ancestors. A version always has more ancestors than any of its ancestors
+    /// has.
     pub ancestor_count: u64,
-    /// The value.
+    /// The committed value.
     pub value: V,
-    /// The size in bytes of what the author changed.
+    /// The size of the author's changes, in bytes.
     pub delta_bytes: usize,
 }
 
-/// What is left of collected versions: which they were, and what they came to.
+/// A summary of the garbage-collected versions: their IDs and their merged value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Baseline<V: ThreeWayMerge> {
-    /// The versions.
+    /// The IDs of the collected versions.
     pub versions: VersionVector,
-    /// Those without a descendant among them, sorted.
+    /// The collected versions that have no collected descendant, sorted.
     pub heads: Vec<Dot>,
-    /// Their merged value, with the conflicts that nobody has resolved.
+    /// The merged value of the collected versions, with any unresolved conflicts.
     pub merged: Arc<Merged<V>>,
 }
 
-/// The versions that a replica knows. With each version it knows all ancestors, down to the
-/// [`Baseline`], which is an ancestor of them all.
+/// The versions known to a replica. The graph includes each version's ancestors back to the
+/// [`Baseline`], which is an ancestor of every version.
 ///
-/// Merges are not versions. The merged value follows from the heads, so replicas with the same
-/// versions have the same value, however they came by them.
+/// Merges are not versions. The merged value is derived from the heads, so replicas with the same
+/// versions have the same value, regardless of how they received them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct VersionGraph<V: ThreeWayMerge> {
     baseline: Arc<Baseline<V>>,
     versions: OrdMap<Dot, Arc<Version<V>>>,
-    /// All versions that are known, with those of the baseline.
+    /// All known versions, including those in the baseline.
     known: VersionVector,
-    /// The versions without a descendant, sorted.
+    /// The versions that have no descendants, sorted.
     heads: Vec<Dot>,
-    /// The results of merges, by the versions that were merged. Merging needs the results of
-    /// earlier merges again and again, as common ancestors.
+    /// Cached merge results, keyed by the versions that were merged. Later merges repeatedly need
+    /// these results as common ancestors.
     merges: OrdMap<Vec<Dot>, Arc<Merged<V>>>,
 }
 
@@ -70,43 +74,45 @@ impl<V: ThreeWayMerge> Default for VersionGraph<V> {
 }
 
 impl<V: ThreeWayMerge> VersionGraph<V> {
-    /// All versions that are known.
+    /// Returns the IDs of all known versions.
     pub fn known(&self) -> &VersionVector {
         &self.known
     }
 
-    /// What is left of the versions that were collected.
+    /// Returns the summary of the collected versions.
     pub fn baseline(&self) -> &Arc<Baseline<V>> {
         &self.baseline
     }
 
-    /// The versions without a descendant, sorted. More than one were made concurrently.
+    /// Returns the versions that have no descendants, sorted. If there are several, they are
+    /// concurrent.
     pub fn heads(&self) -> &[Dot] {
         &self.heads
     }
 
-    /// A version, unless it is unknown or collected.
+    /// Returns the version with the given ID, or `None` if it is unknown or has been collected.
     pub fn get(&self, id: Dot) -> Option<&Arc<Version<V>>> {
         self.versions.get(&id)
     }
 
-    /// The number of versions that are kept.
+    /// Returns the number of stored versions.
     pub fn len(&self) -> usize {
         self.versions.len()
     }
 
-    /// Whether no version is kept.
+    /// Returns whether the graph stores no versions.
     pub fn is_empty(&self) -> bool {
         self.versions.is_empty()
     }
 
-    /// The size in bytes of what is kept, packed: the baseline, and the changes of each version.
+    /// Returns the total packed size, in bytes, of the baseline and the changes in all stored
+    /// versions.
     pub fn size_bytes(&self) -> usize {
         let versions = self.versions.values().map(|version| version.size_bytes());
         self.baseline.size_bytes() + versions.sum::<usize>()
     }
 
-    /// The versions that are not in `known`, each after its ancestors.
+    /// Returns the versions that are not in `known`, with ancestors before their descendants.
     pub fn versions_after(&self, known: &VersionVector) -> Vec<Arc<Version<V>>> {
         let mut versions = Vec::new();
         for (actor, counter) in self.known.iter() {
@@ -127,7 +133,7 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
         versions
     }
 
-    /// Adds a new version by `author`, who knows all versions of this graph.
+    /// Adds a new version by `author` that descends from every version in the graph.
     pub fn commit(&mut self, author: ActorId, value: V) {
         let delta_bytes = value.delta_bytes(&self.merged().value);
         let id = Dot {
@@ -144,8 +150,8 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
         self.insert(version.into());
     }
 
-    /// Adds a version of another replica. Returns false, and changes nothing, if an ancestor is
-    /// missing, or if the version does not descend from the whole baseline.
+    /// Adds a version from another replica. Returns `false` and leaves the graph unchanged if an
+    /// ancestor is missing, or if the version does not descend from the whole baseline.
     pub fn insert(&mut self, version: Arc<Version<V>>) -> bool {
         let Version { id, parents, .. } = &*version;
         if self.known.contains(*id) {
@@ -153,7 +159,8 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
         }
         let is_next = id.counter == self.known.get(id.actor) + 1;
         let has_parents = parents.iter().all(|parent| self.known.contains(*parent));
-        // Its author had not seen all that was collected, and the common ancestor is gone.
+        // If the author had not seen all the collected versions, the common ancestor is no longer
+        // available.
         let is_too_old = version.ancestor_count < count(&self.baseline.versions);
         if !is_next || !has_parents || is_too_old {
             return false;
@@ -166,8 +173,8 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
         true
     }
 
-    /// Replaces all versions by a baseline that contains them. Returns false, and changes nothing,
-    /// if it does not.
+    /// Replaces all versions with a baseline. Returns `false` and leaves the graph unchanged if the
+    /// baseline does not contain every known version.
     pub fn reset(&mut self, baseline: Arc<Baseline<V>>) -> bool {
         let is_newer = baseline.versions.dominates(&self.known);
         if is_newer {
@@ -181,13 +188,14 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
         is_newer
     }
 
-    /// The latest common ancestors of two sets of versions, sorted: those that are no ancestors of
-    /// other common ancestors. A version counts as its own ancestor. There are several if both
-    /// sides have merged the same concurrent versions, and none if only the baseline is left.
+    /// Returns the latest common ancestors of two sets of versions, in sorted order. A common
+    /// ancestor is included only if no other common ancestor descends from it. A version counts as
+    /// its own ancestor. The result contains several versions if both sides have merged the same
+    /// concurrent versions, and is empty if the sides share only the baseline.
     pub fn merge_bases(&self, left: &[Dot], right: &[Dot]) -> Vec<Dot> {
         let mut bases = Vec::new();
-        // What is still to be looked at, by the number of ancestors. So a version is reached after
-        // all its descendants, and by then it is known which sides have it.
+        // Pending versions are ordered by ancestor count, so each version is visited after all its
+        // descendants. By then, the search knows which sides contain the version.
         let mut reached: BTreeMap<(u64, Dot), Reached> = BTreeMap::new();
         let reach = |reached: &mut BTreeMap<_, Reached>, ids: &[Dot], by: Reached| {
             for version in ids.iter().filter_map(|id| self.get(*id)) {
@@ -219,23 +227,24 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
         bases
     }
 
-    /// The merged value of all versions.
+    /// Returns the merged value of all versions.
     pub fn merged(&mut self) -> Arc<Merged<V>> {
         self.merge(&self.heads.clone())
     }
 
-    /// Removes versions that no merge will need again, and returns their number.
+    /// Removes the versions that no future merge will need, and returns how many were removed.
     ///
-    /// `stable` contains the versions that all replicas have. New versions will descend from those,
-    /// but the older ones may still be needed as common ancestors of others. So the cut is made
-    /// where all later versions descend from all earlier ones. While replicas edit without a pause,
-    /// there may be no such place. There always is one when all of them have everything.
+    /// `stable` contains the versions that every replica has. New versions will descend from these,
+    /// but older versions may still be needed as common ancestors. The history is therefore cut at
+    /// a point where all later versions descend from all earlier ones. Such a point may not exist
+    /// while replicas edit continuously, but it always exists once every replica has every version.
     pub fn collect(&mut self, stable: &VersionVector) -> usize {
         let versions = self.versions_after(&self.baseline.versions);
         let collected = count(&self.baseline.versions);
         let is_stable = |version: &&Arc<Version<V>>| stable.contains(version.id);
         let stable_len = versions.iter().take_while(is_stable).count();
-        // Whoever has as many ancestors as there are earlier versions descends from all of them.
+        // If a version's ancestor count equals the number of earlier versions, it descends from all
+        // of them.
         let is_cut = |at: &usize| match versions.get(*at) {
             Some(next) => next.ancestor_count == collected + *at as u64,
             None => true,
@@ -267,13 +276,13 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
         cut
     }
 
-    /// Merges versions of which none is an ancestor of another.
+    /// Merges a set of versions, none of which is an ancestor of another.
     ///
-    /// The last one is merged with what the others come to. The base is what their latest common
-    /// ancestors come to, which may be a merge itself. That can go back far, so what is missing
-    /// waits on a stack of our own.
+    /// The last version is merged with the result of merging the others. The base is the merged
+    /// value of their latest common ancestors, which may itself require a merge. This recursion can
+    /// be deep, so pending merges are kept on an explicit stack.
     fn merge(&mut self, ids: &[Dot]) -> Arc<Merged<V>> {
-        // What the baseline contains, all others descend from.
+        // Versions in the baseline can be skipped, because all other versions descend from them.
         let kept = ids.iter().filter(|id| self.get(**id).is_some());
         let ids: Vec<Dot> = kept.copied().collect();
         let mut missing = vec![ids.clone()];
@@ -299,7 +308,8 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
         self.result(&ids).expect("it was merged")
     }
 
-    /// What versions come to, if that is known without merging.
+    /// Returns the merged value of the given versions, if it is available without performing a
+    /// merge.
     fn result(&self, ids: &[Dot]) -> Option<Arc<Merged<V>>> {
         match ids {
             [] => Some(Arc::clone(&self.baseline.merged)),
@@ -313,38 +323,38 @@ impl<V: ThreeWayMerge> VersionGraph<V> {
 }
 
 impl<V: ThreeWayMerge> Version<V> {
-    /// The size in bytes of its identifiers and of what it changed.
+    /// Returns the size in bytes of the version's identifiers and changes.
     pub fn size_bytes(&self) -> usize {
         (1 + self.parents.len()) * DOT_BYTES + size_of::<u64>() + self.delta_bytes
     }
 }
 
 impl<V> Version<V> {
-    /// Versions in this order come after their ancestors.
+    /// Returns a sort key that places every version after its ancestors.
     fn order(&self) -> (u64, Dot) {
         (self.ancestor_count, self.id)
     }
 }
 
 impl<V: ThreeWayMerge> Baseline<V> {
-    /// The size in bytes.
+    /// Returns the size of the baseline in bytes.
     pub fn size_bytes(&self) -> usize {
         self.versions.size_bytes() + self.heads.len() * DOT_BYTES + self.merged.value.size_bytes()
     }
 }
 
-/// The size of a version's identifier: an actor and a counter.
+/// The size in bytes of a version ID, which consists of an actor and a counter.
 const DOT_BYTES: usize = 4 + 8;
 
 fn count(versions: &VersionVector) -> u64 {
     versions.iter().map(|(_, counter)| counter).sum()
 }
 
-/// From where [`VersionGraph::merge_bases`] has reached a version.
+/// The sides from which [`VersionGraph::merge_bases`] has reached a version.
 #[derive(Clone, Copy, Default)]
 struct Reached {
     is_left: bool,
     is_right: bool,
-    /// Whether it is an ancestor of a common ancestor.
+    /// Whether the version is an ancestor of a common ancestor.
     is_older: bool,
 }

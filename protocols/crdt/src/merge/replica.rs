@@ -1,4 +1,4 @@
-//! A replica that edits a value, and merges what other replicas made of it.
+//! A replica that edits a value and merges the changes of other replicas.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -11,44 +11,47 @@ use crate::versioning::{ActorId, VersionVector};
 
 /// One replica of a value.
 ///
-/// The user's changes are visible at once, and become a version before anything is sent or merged.
+/// The user's changes are visible immediately, and are committed as a version before anything is
+/// sent or merged.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Replica<V: ThreeWayMerge> {
     id: ActorId,
     graph: VersionGraph<V>,
-    /// The merged value with the user's changes.
+    /// The merged value, with the user's changes applied.
     value: V,
     is_changed: bool,
-    /// Where the merged value has conflicts.
+    /// The result of the latest merge, including its conflicts.
     merged: Arc<Merged<V>>,
     /// The versions that the other replicas are known to have.
     peers: BTreeMap<ActorId, VersionVector>,
 }
 
-/// What one replica sends another one. It may arrive late, more than once, or never.
+/// A message from one replica to another. It may be delayed, duplicated or lost.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Update<V: ThreeWayMerge> {
     /// The sender.
     pub from: ActorId,
     /// The versions that the sender has.
     pub known: VersionVector,
-    /// For a receiver that lacks versions which the sender has collected.
+    /// The sender's baseline, included if the receiver may be missing versions that the sender has
+    /// collected.
     pub baseline: Option<Arc<Baseline<V>>>,
-    /// The versions that the receiver may lack, each after its ancestors.
+    /// The versions that the receiver may be missing, with ancestors before their descendants.
     pub versions: Vec<Arc<Version<V>>>,
 }
 
-/// One replica has changes that were made without versions which the other one has collected. So
-/// nobody can tell what the two have in common. The one that was not waited for has to start again,
-/// as a new replica.
+/// The error returned when one replica's changes do not descend from the versions that another
+/// replica has garbage-collected. The common ancestor can then no longer be determined, so the
+/// replica that fell behind must rejoin as a new replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[error("the history that connects the replicas was collected")]
 pub struct NoCommonHistoryError;
 
 impl<V: ThreeWayMerge> Replica<V> {
-    /// A replica that has the default value and exchanges versions with `peers`.
+    /// Creates a replica that starts with the default value and exchanges versions with `peers`.
     ///
-    /// No two replicas have the same `id`, and one that lost its state comes back with another one.
+    /// Each replica must have a unique `id`. A replica that loses its state must rejoin with a new
+    /// `id`.
     pub fn new(id: ActorId, peers: impl IntoIterator<Item = ActorId>) -> Self {
         let peers = peers.into_iter().filter(|peer| *peer != id);
         Self {
@@ -61,35 +64,36 @@ impl<V: ThreeWayMerge> Replica<V> {
         }
     }
 
-    /// The value that the user sees.
+    /// Returns the value that the user sees.
     pub fn value(&self) -> &V {
         &self.value
     }
 
-    /// The conflicts of the last merge, in the value that it gave. The list does not change while
-    /// the user edits the value, and is empty when a version has replaced the merged ones.
+    /// Returns the conflicts from the latest merge. They refer to the value that the merge
+    /// produced, and do not change while the user edits the value. The list becomes empty once a
+    /// new version supersedes the merged versions.
     pub fn conflicts(&self) -> &[V::Conflict] {
         &self.merged.conflicts
     }
 
-    /// The versions.
+    /// Returns the version graph.
     pub fn graph(&self) -> &VersionGraph<V> {
         &self.graph
     }
 
-    /// What the replica has to keep, in bytes, with a packed history.
+    /// Returns the size in bytes of the replica's stored state, with its history packed.
     pub fn size_bytes(&self) -> usize {
         let peers = self.peers.values().map(VersionVector::size_bytes);
         self.graph.size_bytes() + peers.sum::<usize>()
     }
 
-    /// Changes the value.
+    /// Applies a local change to the value.
     pub fn update(&mut self, change: impl FnOnce(&mut V)) {
         change(&mut self.value);
         self.is_changed = true;
     }
 
-    /// Makes a version of the user's changes, if there are any.
+    /// Commits the user's changes, if any, as a new version.
     pub fn commit(&mut self) {
         if self.is_changed {
             self.graph.commit(self.id, self.value.clone());
@@ -97,10 +101,12 @@ impl<V: ThreeWayMerge> Replica<V> {
         }
     }
 
-    /// What `peer` may lack. Sending it again does no harm.
+    /// Returns an update containing the versions that `peer` may be missing. The update can safely
+    /// be sent more than once.
     ///
-    /// A new replica can join by this. All others must know of it before it changes anything, or
-    /// they may [collect](Self::collect) what it needs.
+    /// A new replica can join by receiving such an update. All other replicas must know about the
+    /// new replica before it makes any changes, or they may [collect](Self::collect) versions that
+    /// it needs.
     pub fn update_for(&mut self, peer: ActorId) -> Update<V> {
         self.commit();
         let known = self.peers.entry(peer).or_default();
@@ -114,11 +120,11 @@ impl<V: ThreeWayMerge> Replica<V> {
         }
     }
 
-    /// Merges what another replica has sent.
+    /// Merges an update from another replica.
     ///
     /// # Errors
-    /// If the sender did not know of this replica, or this one not of the sender, and versions were
-    /// [collected](Self::collect) that are needed.
+    /// Returns an error if required versions were [collected](Self::collect) because one of the two
+    /// replicas did not know about the other.
     pub fn receive(&mut self, update: Update<V>) -> Result<(), NoCommonHistoryError> {
         self.commit();
         if let Some(baseline) = update.baseline
@@ -138,7 +144,7 @@ impl<V: ThreeWayMerge> Replica<V> {
         Ok(())
     }
 
-    /// Removes versions that no replica will need again, and returns their number.
+    /// Removes the versions that no replica will need again, and returns how many were removed.
     pub fn collect(&mut self) -> usize {
         let mut stable = self.graph.known().clone();
         for known in self.peers.values() {
@@ -150,7 +156,8 @@ impl<V: ThreeWayMerge> Replica<V> {
         self.graph.collect(&stable)
     }
 
-    /// Stops waiting for a replica that is gone. Otherwise it would hold back collection for ever.
+    /// Stops waiting for a replica that has left. Otherwise, that replica would block garbage
+    /// collection indefinitely.
     pub fn forget(&mut self, peer: ActorId) {
         self.peers.remove(&peer);
     }
@@ -163,10 +170,10 @@ impl<V: ThreeWayMerge> Replica<V> {
 }
 
 impl Replica<Rope> {
-    /// Changes the text.
+    /// Applies a local edit to the text.
     ///
     /// # Errors
-    /// If the text is too short. It is unchanged then.
+    /// Returns an error, and leaves the text unchanged, if the edit is out of range.
     pub fn edit(&mut self, edit: TextEdit) -> Result<(), OutOfRangeError> {
         TextOperation::from(edit).apply(&mut self.value)?;
         self.is_changed = true;
@@ -175,7 +182,7 @@ impl Replica<Rope> {
 }
 
 impl<V: ThreeWayMerge> Update<V> {
-    /// The size in bytes, with each version stored as what it changed.
+    /// Returns the size in bytes, counting only the changes made by each version.
     pub fn size_bytes(&self) -> usize {
         let baseline = self.baseline.as_ref();
         let versions = self.versions.iter().map(|version| version.size_bytes());

@@ -1,25 +1,25 @@
-//! Merging text.
+//! Three-way merging of text.
 
 use ropey::Rope;
 
 use super::{Merged, ThreeWayMerge};
 use crate::ot::{Component, TextEdit, TextOperation};
 
-/// Both sides changed the same place of a text in different ways. The merged text has both
-/// versions, one after the other, in alphabetical order.
+/// A conflict in which both sides changed the same part of a text in different ways. The merged
+/// text contains both versions, in alphabetical order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TextConflict {
-    /// Where the place begins in the merged text, in characters.
+    /// The start of the conflict in the merged text, in characters.
     pub position: usize,
-    /// What was there before, with neighbours that both sides changed alike.
+    /// The original text, including adjacent text that both sides changed in the same way.
     pub base: String,
-    /// What the two sides made of it, in the order in which the merged text has them.
+    /// The two sides' versions, in the order in which they appear in the merged text.
     pub sides: [String; 2],
 }
 
 impl TextConflict {
-    /// The edit that leaves `chosen` in place of both versions. Where a text has several conflicts,
-    /// the one with the greatest position comes first, so that the other positions stay right.
+    /// Returns the edit that replaces both versions with `chosen`. If a text has several conflicts,
+    /// resolve them from last to first so that the remaining positions stay valid.
     pub fn resolve(&self, chosen: &str) -> TextEdit {
         TextEdit {
             position: self.position,
@@ -29,9 +29,9 @@ impl TextConflict {
     }
 }
 
-/// What differs is found by [`TextOperation::difference`]: by lines, and within changed lines by
-/// words and letters. Changes of both sides conflict where they overlap or insert at the same
-/// place. Equal changes count once.
+/// Changes are found by [`TextOperation::difference`], which compares lines, and then words and
+/// characters within the changed lines. Changes from the two sides conflict if they overlap or
+/// insert at the same position. Identical changes are applied once.
 impl ThreeWayMerge for Rope {
     type Conflict = TextConflict;
 
@@ -39,7 +39,8 @@ impl ThreeWayMerge for Rope {
         let changes = [left, right].map(|side| changes(&TextOperation::difference(base, side)));
         let mut operation = Vec::new();
         let mut conflicts = Vec::new();
-        // Up to where the base is merged, and how long the merged text is up to there.
+        // These variables track how much of the base has been merged, and the length of the merged
+        // text so far.
         let (mut merged, mut position) = (0, 0);
         for region in regions(&changes) {
             operation.push(Component::Retain(region.start - merged));
@@ -100,24 +101,26 @@ struct Change {
     inserted: String,
 }
 
-/// A part of the base with the changes in it that belong together.
+/// A range of the base text, with the related changes that fall within it.
 struct Region<'a> {
     start: usize,
     end: usize,
-    /// Those of each side.
+    /// The changes made by each side.
     changes: [&'a [Change]; 2],
 }
 
-/// What a region becomes.
+/// The merged text of a region.
 #[derive(Default)]
 struct RegionText {
     before: String,
-    /// Where both sides differ, in alphabetical order. Both are empty if there is no conflict.
+    /// The parts in which the two sides differ, in alphabetical order. Both are empty if there is
+    /// no conflict.
     sides: [String; 2],
     after: String,
 }
 
-/// What an operation replaces. There is at least one character between two changes.
+/// Returns the replacements that an operation makes. Consecutive changes are separated by at least
+/// one character.
 fn changes(operation: &TextOperation) -> Vec<Change> {
     let mut changes = Vec::new();
     let mut next = Change {
@@ -148,7 +151,7 @@ fn changes(operation: &TextOperation) -> Vec<Change> {
     changes
 }
 
-/// Groups the changes of both sides that overlap, or that insert at the same place.
+/// Groups changes from the two sides that overlap or insert at the same position.
 fn regions(changes: &[Vec<Change>; 2]) -> Vec<Region<'_>> {
     let mut rest = [&changes[0][..], &changes[1][..]];
     let mut regions = Vec::new();
@@ -199,7 +202,7 @@ impl Region<'_> {
         }
     }
 
-    /// What one side made of the region.
+    /// Returns the region's text with one side's changes applied.
     fn text(&self, changes: &[Change], base: &Rope) -> String {
         let mut text = String::new();
         let mut position = self.start;
@@ -213,8 +216,9 @@ impl Region<'_> {
     }
 }
 
-/// Has once what both texts begin and end with. Otherwise it would be there twice, and four times
-/// after the next conflict around it.
+/// Builds the text of a conflict, keeping only one copy of the common prefix and suffix. Otherwise,
+/// this conflict would duplicate the shared text, and each later conflict that encloses it would
+/// duplicate it again.
 fn conflict(left: &str, right: &str) -> RegionText {
     let same = |(left, right): &(char, char)| left == right;
     let len = |(character, _): (char, char)| character.len_utf8();
@@ -225,7 +229,7 @@ fn conflict(left: &str, right: &str) -> RegionText {
     let after: usize = pairs.take_while(same).map(len).sum();
     let (left, after) = left.split_at(left.len() - after);
     let right = &right[..right.len() - after.len()];
-    // Neither side is the first, so the text decides on the order.
+    // Neither side takes precedence, so the sides are ordered by their text.
     RegionText {
         before: before.to_owned(),
         sides: [left.min(right).to_owned(), left.max(right).to_owned()],

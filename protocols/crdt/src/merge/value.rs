@@ -1,4 +1,4 @@
-//! Values that can be merged: what two users made of a third value.
+//! Values that can merge the changes that two users have made to a common base.
 
 use std::convert::Infallible;
 use std::fmt::Debug;
@@ -7,25 +7,25 @@ use std::hash::Hash;
 use bytes::Bytes;
 use imbl::{OrdMap, OrdSet, ordmap, ordset};
 
-/// A value that can be merged three ways. The default is the value that everything starts from.
+/// A value that supports three-way merging. Every history starts from the default value.
 pub trait ThreeWayMerge: Clone + Debug + Default + Eq + Hash {
-    /// A place where both sides made different changes.
+    /// A location at which the two sides made different changes.
     type Conflict: Clone + Debug + Eq + Hash;
 
-    /// Applies to `base` what changed on the way to `left` and what changed on the way to `right`.
-    /// The result is the same if the sides are exchanged.
+    /// Merges the changes from `base` to `left` with the changes from `base` to `right`. Swapping
+    /// the sides gives the same result.
     ///
-    /// There is always a result. Where both sides are in conflict it has both, or the one that kept
-    /// more.
+    /// Merging never fails. Where the sides conflict, the result contains both versions, or the
+    /// version that preserves more data.
     fn merge(base: &Self, left: &Self, right: &Self) -> Merged<Self>;
 
-    /// Adapts a conflict in `old` to `new`, which has further changes.
+    /// Maps a conflict in `old` to its equivalent in `new`, which contains further changes.
     fn relocate(conflict: Self::Conflict, old: &Self, new: &Self) -> Self::Conflict;
 
-    /// The size of the value in bytes.
+    /// Returns the size of the value in bytes.
     fn size_bytes(&self) -> usize;
 
-    /// The size in bytes of what changed since `old`, as a packed history stores it.
+    /// Returns the size in bytes of the changes since `old`, as stored in a packed history.
     fn delta_bytes(&self, old: &Self) -> usize;
 }
 
@@ -34,8 +34,8 @@ pub trait ThreeWayMerge: Clone + Debug + Default + Eq + Hash {
 pub struct Merged<V: ThreeWayMerge> {
     /// The merged value.
     pub value: V,
-    /// Where both sides made different changes. An ordinary edit resolves a conflict, and nobody
-    /// has to: the value is usable as it is.
+    /// The locations at which the two sides made different changes. A conflict is resolved by an
+    /// ordinary edit. Resolving it is optional, because the value is usable as it is.
     pub conflicts: Vec<V::Conflict>,
 }
 
@@ -48,7 +48,7 @@ impl<V: ThreeWayMerge> Merged<V> {
     }
 }
 
-/// A number to which users add. Nothing that is added gets lost, so there are no conflicts.
+/// A counter to which users add values. No addition is ever lost, so there are no conflicts.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Counter(pub i64);
 
@@ -73,8 +73,8 @@ impl ThreeWayMerge for Counter {
     }
 }
 
-/// An element is in the merged set if both sides have it, or if one side has added it. There are no
-/// conflicts: if only one side removed an element, the other one had not touched it.
+/// An element is in the merged set if both sides have it or if one side added it. There are no
+/// conflicts, because if only one side removed an element, the other side left it unchanged.
 impl ThreeWayMerge for OrdSet<Bytes> {
     type Conflict = Infallible;
 
@@ -112,21 +112,22 @@ impl ThreeWayMerge for OrdSet<Bytes> {
 /// A conflict at one key of a map.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum MapConflict<V: ThreeWayMerge> {
-    /// One side removed the key, and the other one changed its value. The merged map has the value.
+    /// One side removed the key while the other changed its value. The merged map keeps the value.
     Removed {
-        /// The key.
+        /// The key that was removed.
         key: Bytes,
     },
-    /// Both sides changed the value, and it has a conflict of its own.
+    /// Both sides changed the value, and merging the two values produced a conflict.
     Value {
-        /// The key.
+        /// The key whose value has the conflict.
         key: Bytes,
         /// The conflict in the value.
         conflict: V::Conflict,
     },
 }
 
-/// Each key is merged by itself. A key that both sides added had the default value before.
+/// Each key is merged independently. If both sides added a key, the default value serves as its
+/// base.
 impl<V: ThreeWayMerge> ThreeWayMerge for OrdMap<Bytes, V> {
     type Conflict = MapConflict<V>;
 

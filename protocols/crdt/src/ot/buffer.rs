@@ -1,15 +1,15 @@
-//! Edits that wait to be submitted as one operation.
+//! A buffer of edits waiting to be submitted as a single operation.
 
 use super::{Side, TextOperation};
 
-/// A user's edits, composed.
+/// A user's pending edits, stored as composed operations.
 ///
-/// A user who is offline can make thousands of edits. Composing each with all before it would take
-/// longer with every edit. So operations are composed in pairs of equally many edits, and those in
-/// pairs again, like the digits of a binary number that counts up.
+/// An offline user can make thousands of edits, and composing each new edit with all the earlier
+/// ones would become progressively slower. Instead, two operations are composed whenever they cover
+/// the same number of edits, much as carries propagate in a binary counter.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct Buffer {
-    /// In the order of the edits. Each has more of them than the next.
+    /// The runs, in edit order. Each run covers more edits than the next.
     runs: Vec<Run>,
 }
 
@@ -25,7 +25,7 @@ impl Buffer {
         sizes.sum()
     }
 
-    /// Adds the next edit.
+    /// Appends an edit.
     pub(super) fn push(&mut self, operation: TextOperation) {
         let mut last = Run {
             edit_count: 1,
@@ -40,18 +40,18 @@ impl Buffer {
         self.runs.push(last);
     }
 
-    /// Takes all edits as one operation.
+    /// Removes all edits and returns them as a single operation.
     pub(super) fn take(&mut self) -> TextOperation {
         let mut composed = TextOperation::default();
-        // From the shortest to the longest.
+        // Compose the runs from shortest to longest.
         while let Some(run) = self.runs.pop() {
             composed = run.operation.compose(&composed);
         }
         composed
     }
 
-    /// Puts `other`, which was made for the text before these edits, in front of them. Returns it
-    /// as it is after them.
+    /// Transforms the buffered edits so that they apply after `other`, which must be based on the
+    /// same text as they are. Returns `other`, transformed to apply after the buffered edits.
     pub(super) fn transform(&mut self, mut other: TextOperation) -> TextOperation {
         for run in &mut self.runs {
             let own = run.operation.transform(&other, Side::Left);

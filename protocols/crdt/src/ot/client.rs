@@ -1,5 +1,5 @@
-//! A client: its user's edits are visible at once, and the server decides on their place in the
-//! order.
+//! The operational transformation client. It applies the user's edits immediately, and the server
+//! later decides where those edits go in the global order.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -13,8 +13,8 @@ use super::{
 };
 use crate::versioning::{ActorId, Dot};
 
-/// How many operations a client keeps that arrived before an earlier one. It can fetch the others
-/// again.
+/// The maximum number of out-of-order operations that a client buffers. Operations beyond this
+/// limit can be fetched again.
 const EARLY_LEN_MAX: usize = 256;
 
 /// One user's copy of the text.
@@ -25,33 +25,34 @@ const EARLY_LEN_MAX: usize = 256;
 ///                  no answer yet       submitted next
 /// ```
 ///
-/// At most one operation is in flight. So the server's order and the client's differ in one
-/// operation, and the server needs no copy of what the client sees. What the user does meanwhile is
-/// composed into one operation.
+/// At most one operation is in flight. The server's order and the client's order therefore differ
+/// by only one operation, and the server does not need a copy of the client's text. Edits made in
+/// the meantime are composed into a single buffered operation.
 ///
-/// Messages may be lost, doubled and reordered. When an answer is overdue, and after a reconnect,
-/// the client sends [`pending`](Self::pending).
+/// Messages may be lost, duplicated or reordered. The client sends [`pending`](Self::pending) when
+/// a response is overdue and after reconnecting.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Client {
     pub(super) id: ActorId,
-    /// What the user sees.
+    /// The text that the user sees.
     pub(super) text: Rope,
     /// The server's text at `revision`.
     pub(super) confirmed: Rope,
     pub(super) revision: Revision,
     pub(super) in_flight: Option<Arc<TextOperation>>,
     pub(super) buffer: Buffer,
-    /// The number of operations that were submitted, with the one in flight.
+    /// The number of operations submitted, including the one in flight.
     pub(super) submitted: u64,
     /// Operations whose predecessors have not arrived yet.
     early: BTreeMap<Revision, CommittedOperation>,
 }
 
 impl Client {
-    /// A client with an empty text. It [fetches](Self::pending) what the server has.
+    /// Creates a client with an empty text. The client then [fetches](Self::pending) the server's
+    /// text.
     ///
-    /// No two clients have the same `id`, and a client that lost its state comes back with another
-    /// one.
+    /// Each client must have a unique `id`. A client that loses its state must rejoin with a new
+    /// `id`.
     pub fn new(id: ActorId) -> Self {
         Self {
             id,
@@ -65,40 +66,42 @@ impl Client {
         }
     }
 
-    /// Who the client is.
+    /// Returns the client's identifier.
     pub fn id(&self) -> ActorId {
         self.id
     }
 
-    /// Takes another identity, unless the client has submitted anything under the one it has.
+    /// Changes the client's identifier, unless the client has already submitted an operation under
+    /// the current one.
     pub fn identify(&mut self, id: ActorId) {
         if self.submitted == 0 {
             self.id = id;
         }
     }
 
-    /// The text with all edits of the user.
+    /// Returns the text, including all of the user's edits.
     pub fn text(&self) -> &Rope {
         &self.text
     }
 
-    /// The server's text, as far as the client knows it.
+    /// Returns the latest version of the server's text that the client knows.
     pub fn confirmed(&self) -> &Rope {
         &self.confirmed
     }
 
-    /// The last revision that the client knows.
+    /// Returns the latest revision that the client knows.
     pub fn revision(&self) -> Revision {
         self.revision
     }
 
-    /// Whether the server has confirmed all edits of the user.
+    /// Returns whether the server has confirmed all of the user's edits.
     pub fn is_confirmed(&self) -> bool {
         self.in_flight.is_none()
     }
 
-    /// What the client has to keep, in bytes: the text and the operations on their way. Its two
-    /// texts share all but what differs, so they count once.
+    /// Returns the size in bytes of the client's state, which consists of the text and the pending
+    /// operations. The local and confirmed texts share storage for their common parts, so those
+    /// parts are counted only once.
     pub fn size_bytes(&self) -> usize {
         let in_flight = self.in_flight.as_ref();
         let early = self.early.values().map(CommittedOperation::size_bytes);
@@ -108,10 +111,10 @@ impl Client {
             + early.sum::<usize>()
     }
 
-    /// Changes the text, and returns what is to be sent.
+    /// Applies an edit to the text, and returns the message to send, if any.
     ///
     /// # Errors
-    /// If the text is too short. It is unchanged then.
+    /// Returns an error and leaves the text unchanged if the text is too short for the edit.
     pub fn edit(
         &mut self,
         edit: impl Into<TextOperation>,
@@ -122,7 +125,7 @@ impl Client {
         Ok(self.submit_next())
     }
 
-    /// Handles a message of the server, and returns what is to be sent.
+    /// Handles a message from the server, and returns the message to send, if any.
     pub fn receive(&mut self, message: ServerMessage) -> Option<ClientMessage> {
         match message {
             ServerMessage::Committed(operations) => {
@@ -137,13 +140,15 @@ impl Client {
                 text,
                 applied,
             } => {
-                // Late: the client has caught up by other messages. What it has in flight may be
-                // young enough for the server, which then transforms it exactly.
+                // Ignore the snapshot if other messages have since advanced the client's revision.
+                // The in-flight operation may now be recent enough for the server to transform it
+                // exactly.
                 if after != self.revision {
                     return None;
                 }
                 self.receive_snapshot(revision, &text, applied);
-                // The server could not take what is in flight as it was.
+                // The server could not accept the in-flight operation in its old form, so it must
+                // be resubmitted.
                 match self.in_flight {
                     Some(_) => Some(self.pending()),
                     None => self.submit_next(),
@@ -152,8 +157,8 @@ impl Client {
         }
     }
 
-    /// What the client waits for: the submission in flight, or news if there is none. Sending it
-    /// again does no harm.
+    /// Returns the outstanding request, which is the submission in flight or, if there is none, a
+    /// fetch of new operations. The request is safe to resend.
     pub fn pending(&self) -> ClientMessage {
         match &self.in_flight {
             Some(operation) => ClientMessage::Submit {
@@ -175,13 +180,13 @@ impl Client {
         }
     }
 
-    /// Submits the buffer, if nothing is in flight.
+    /// Submits the buffered edits if no operation is in flight.
     fn submit_next(&mut self) -> Option<ClientMessage> {
         if self.in_flight.is_some() {
             return None;
         }
         let operation = self.buffer.take();
-        // The user has changed nothing, or has taken it back.
+        // The user has made no edits, or the edits cancel out.
         if operation.is_empty() {
             return None;
         }
@@ -191,7 +196,7 @@ impl Client {
     }
 
     fn receive_committed(&mut self, committed: CommittedOperation) {
-        // A duplicate.
+        // Ignore duplicates.
         if committed.revision <= self.revision {
             return;
         }
@@ -209,7 +214,7 @@ impl Client {
         }
     }
 
-    /// The operation in flight has its place in the order, as the next one.
+    /// Confirms the operation in flight, which the server has committed as the next revision.
     fn confirm(&mut self) {
         let operation = self.in_flight.take().expect("it is confirmed once");
         operation
@@ -217,7 +222,7 @@ impl Client {
             .expect("the operation in flight was made for the confirmed text");
     }
 
-    /// Applies an operation that others made for the confirmed text.
+    /// Applies a remote operation that is based on the confirmed text.
     fn apply_remote(&mut self, operation: &TextOperation) {
         operation
             .apply(&mut self.confirmed)
@@ -234,9 +239,10 @@ impl Client {
             .expect("a transformed operation fits the text");
     }
 
-    /// The server no longer has the operations that led from the confirmed text to this one. Their
-    /// difference takes their place: the user's edits are transformed against it. So nothing that
-    /// the user typed is lost, but its place is as good as the guess.
+    /// Catches up from a snapshot when the server no longer has the operations between the
+    /// confirmed text and `text`. The user's edits are transformed against the difference between
+    /// the two texts instead. No typed text is lost, but some may be misplaced because the
+    /// difference only approximates the real edits.
     fn receive_snapshot(&mut self, revision: Revision, text: &Rope, applied: u64) {
         if self.in_flight.is_some() && applied >= self.submitted {
             self.confirm();

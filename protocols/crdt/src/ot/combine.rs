@@ -1,19 +1,21 @@
-//! Composing and transforming: two operations become one, or trade places.
+//! Composition, which combines two operations into one, and transformation, which reorders two
+//! operations.
 
 use super::TextOperation;
 use super::parts::{Part, Parts};
 
-/// Whose insertion comes first where two users insert at the same place.
+/// The tie-breaker that decides which insertion comes first when two users insert at the same
+/// position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Side {
-    /// The insertion of the operation that is transformed.
+    /// The insertion of the operation being transformed comes first.
     Left,
-    /// The insertion of the other operation.
+    /// The insertion of the other operation comes first.
     Right,
 }
 
 impl TextOperation {
-    /// One operation that does what this one and then `next` do.
+    /// Returns a single operation that is equivalent to this operation followed by `next`.
     pub fn compose(&self, next: &Self) -> Self {
         let mut composed = Self::default();
         let (mut first, mut second) = (Parts::new(self), Parts::new(next));
@@ -23,7 +25,7 @@ impl TextOperation {
                     composed.push(insert);
                     second.take_all();
                 }
-                // The next operation never sees what this one deletes.
+                // The next operation never sees the text that this operation deletes.
                 (Some(part @ Part::Delete(_)), _) | (Some(part), None) => {
                     composed.push(part);
                     first.take_all();
@@ -40,7 +42,8 @@ impl TextOperation {
                     match (before, after) {
                         (_, Part::Retain(_)) => composed.push(before),
                         (Part::Retain(count), _) => composed.push(Part::Delete(count)),
-                        // Deletes what was inserted: nothing is left of either.
+                        // The second operation deletes text that the first inserted, so the two
+                        // cancel out.
                         _ => {}
                     }
                 }
@@ -51,8 +54,8 @@ impl TextOperation {
         composed
     }
 
-    /// This operation, changed so that it can be applied after `other`. Both were made for the same
-    /// text.
+    /// Transforms this operation so that it can be applied after `other`. Both operations must be
+    /// based on the same text.
     ///
     /// ```text
     ///                 text
@@ -83,7 +86,7 @@ impl TextOperation {
                     let len = part.len().min(other.len());
                     let part = own.take(len);
                     others.take(len);
-                    // What the other operation deleted is neither there to retain nor to delete.
+                    // Text that the other operation deleted can no longer be retained or deleted.
                     if let (Some(part), Part::Retain(_)) = (part, other) {
                         transformed.push(part);
                     }

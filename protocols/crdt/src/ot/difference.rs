@@ -1,4 +1,4 @@
-//! The operation between two texts, where nobody knows how one became the other.
+//! Computes an operation that turns one text into another when the actual edits are unknown.
 
 use std::hash::Hash;
 
@@ -8,17 +8,20 @@ use ropey::Rope;
 use super::TextOperation;
 use super::parts::Part;
 
-/// Texts are compared in blocks first, which is much faster than byte by byte.
+/// The block size for comparing texts. Comparing blocks first is much faster than comparing byte by
+/// byte.
 const BLOCK_BYTES: usize = 128;
 
 impl TextOperation {
-    /// An operation that changes `old` into `new`: lines that differ are compared word by word, and
-    /// words that differ letter by letter.
+    /// Returns an operation that changes `old` into `new`. Lines that differ are compared word by
+    /// word, and words that differ are compared letter by letter.
     ///
-    /// It is a guess. In "aa" that became "aaa", nobody can tell where the third letter was typed.
+    /// The result is only a guess. For example, if "aa" became "aaa", it is impossible to determine
+    /// where the third letter was typed.
     pub fn difference(old: &Rope, new: &Rope) -> Self {
         let (old_text, new_text) = (old.to_string(), new.to_string());
-        // Most of a text is usually the same. Only what is between is split into lines.
+        // Most of the text is usually unchanged, so only the part between the common prefix and
+        // suffix is split into lines.
         let differing = Differing::of(&old_text, &new_text, |it| it == '\n');
         let mut operation = Self::default();
         operation.push(Part::Retain(old.byte_to_char(differing.before.len())));
@@ -28,7 +31,8 @@ impl TextOperation {
     }
 }
 
-/// Two texts, split into the whole lines or words that both begin with, those that both end with, and the rest.
+/// Two texts, each split at line or word boundaries into the common prefix, a differing middle part
+/// and the common suffix.
 struct Differing<'a> {
     before: &'a str,
     old: &'a str,
@@ -37,7 +41,7 @@ struct Differing<'a> {
 }
 
 impl<'a> Differing<'a> {
-    /// `is_end` recognises the last character of a line or word.
+    /// Splits `old` and `new`, using `is_end` to recognise the last character of a line or word.
     fn of(old: &'a str, new: &'a str, is_end: impl Fn(char) -> bool) -> Self {
         let mut prefix = common_prefix_bytes(old.as_bytes(), new.as_bytes());
         while !old.is_char_boundary(prefix) {
@@ -49,7 +53,8 @@ impl<'a> Differing<'a> {
         while !old.is_char_boundary(start) {
             start += 1;
         }
-        // The first line or word of the suffix may differ in what comes before.
+        // The common suffix may start in the middle of a line or word that differs between the two
+        // texts, so skip to the end of that line or word.
         let after = old[start..].split_once(is_end).map_or("", |it| it.1);
         Self {
             before,
@@ -84,7 +89,8 @@ fn push_changed_lines(old: &str, new: &str, operation: &mut TextOperation) {
 }
 
 fn push_changed_words(old: &str, new: &str, operation: &mut TextOperation) {
-    // A line can be a whole document.
+    // A single line can be as long as a whole document, so its common prefix and suffix are skipped
+    // too.
     let differing = Differing::of(old, new, char::is_whitespace);
     let old: Vec<&str> = differing.old.split_inclusive(char::is_whitespace).collect();
     let new: Vec<&str> = differing.new.split_inclusive(char::is_whitespace).collect();
@@ -93,8 +99,8 @@ fn push_changed_words(old: &str, new: &str, operation: &mut TextOperation) {
     retain(&[differing.after], operation);
 }
 
-/// Appends what turns the lines or words `old` into `new`. `push_changed` compares those that
-/// differ.
+/// Appends the components that turn the lines or words in `old` into those in `new`. `push_changed`
+/// is called to compare the ranges that differ.
 fn push_changes(
     old: &[&str],
     new: &[&str],
@@ -138,8 +144,8 @@ fn hunks<T: Copy + Default + Eq + Hash>(old: &[T], new: &[T], algorithm: Algorit
     Diff::compute(algorithm, &input).hunks().collect()
 }
 
-/// Joins changes that have fewer letters between them than they change themselves. Different words
-/// have some letters in common, and that means nothing.
+/// Merges neighbouring changes if the gap between them is shorter than both changes. Such short
+/// matches are usually letters that different words share by coincidence.
 fn joined(hunks: Vec<Hunk>) -> Vec<Hunk> {
     let len = |hunk: &Hunk| hunk.before.len().max(hunk.after.len());
     let mut joined: Vec<Hunk> = Vec::with_capacity(hunks.len());

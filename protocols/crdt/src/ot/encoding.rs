@@ -1,5 +1,5 @@
-//! The byte encoding of operations: for each component its kind and length in one variable-length
-//! integer, and after it the inserted text.
+//! The byte encoding of operations. Each component is a variable-length integer that holds its kind
+//! and length, followed by any inserted text.
 
 use seedbed_codec::varint::{self, VarintError};
 
@@ -7,22 +7,22 @@ use super::parts::Part;
 use super::{CommittedOperation, Component, Revision, TextOperation};
 use crate::versioning::{ActorId, Dot};
 
-/// Why bytes are not a valid encoding.
+/// The reason why a byte sequence is not a valid encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum DecodeError {
-    /// The bytes end within a field.
+    /// The input ends in the middle of a field.
     #[error("the encoding is truncated")]
     Truncated,
-    /// An integer takes more bytes than it needs, or is out of range.
+    /// An integer is out of range or is not in its shortest form.
     #[error("an integer is out of range or not in its shortest form")]
     InvalidInteger,
-    /// The lowest two bits of a component are 0, 1 or 2.
+    /// A component's kind, stored in its lowest two bits, is not 0, 1 or 2.
     #[error("a component has an unknown kind")]
     UnknownKind,
-    /// An inserted text is not UTF-8.
+    /// Inserted text is not valid UTF-8.
     #[error("an inserted text is not valid UTF-8")]
     InvalidText,
-    /// Operations are stored in their normal form.
+    /// The operation is not in normal form.
     #[error("a component is empty, could be part of the one before it, or has no effect")]
     NotNormal,
 }
@@ -32,12 +32,13 @@ const INSERT: u64 = 1;
 const DELETE: u64 = 2;
 
 impl TextOperation {
-    /// Appends the encoding. Each component starts with four times its length plus its kind (retain
-    /// 0, insert 1, delete 2), as a little-endian base-128 integer. The length is in characters.
-    /// For an insertion it is in bytes, and the text follows in UTF-8.
+    /// Appends the operation's encoding to `out`. Each component starts with a little-endian
+    /// base-128 integer equal to `4 * length + kind`, where the kind is 0 for retain, 1 for insert
+    /// and 2 for delete. Retain and delete lengths are in characters. An insertion's length is in
+    /// bytes, and its UTF-8 text follows the integer.
     ///
     /// # Panics
-    /// If a component has 2³² characters or more, which no text has.
+    /// Panics if a component has 2³² or more characters. No text is that long.
     pub fn encode(&self, out: &mut Vec<u8>) {
         for component in self.components() {
             varint::push(header(component), out);
@@ -47,7 +48,7 @@ impl TextOperation {
         }
     }
 
-    /// The length of the encoding.
+    /// Returns the length of the encoding in bytes.
     pub fn size_bytes(&self) -> usize {
         let sizes = self.components().iter().map(|component| {
             let text_bytes = match component {
@@ -59,10 +60,11 @@ impl TextOperation {
         sizes.sum()
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Decodes an operation written by [`encode`](Self::encode). `bytes` must contain exactly one
+    /// encoding.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn decode(mut bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut operation = Self::default();
         while !bytes.is_empty() {
@@ -80,7 +82,8 @@ impl TextOperation {
                 }
                 _ => return Err(DecodeError::UnknownKind),
             };
-            // An empty part, or one of the same kind as the last, adds no component.
+            // Pushing a part adds no component if the part is empty or has the same kind as the
+            // previous one. Both cases violate the normal form.
             let count = operation.components().len();
             operation.push(part);
             if operation.components().len() == count {
@@ -95,8 +98,8 @@ impl TextOperation {
 }
 
 impl CommittedOperation {
-    /// Appends the encoding: the revision, the author and the counter as little-endian base-128
-    /// integers, then the [operation](TextOperation::encode).
+    /// Appends the revision, the author and the counter as little-endian base-128 integers,
+    /// followed by the [operation](TextOperation::encode).
     pub fn encode(&self, out: &mut Vec<u8>) {
         for integer in self.integers() {
             varint::push(integer, out);
@@ -104,16 +107,17 @@ impl CommittedOperation {
         self.operation.encode(out);
     }
 
-    /// The length of the encoding.
+    /// Returns the length of the encoding in bytes.
     pub fn size_bytes(&self) -> usize {
         let integers = self.integers().map(varint::size_bytes);
         integers.iter().sum::<usize>() + self.operation.size_bytes()
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Decodes an operation written by [`encode`](Self::encode). `bytes` must contain exactly one
+    /// encoding.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn decode(mut bytes: &[u8]) -> Result<Self, DecodeError> {
         let revision = Revision(take_integer(&mut bytes)?);
         let actor = u32::try_from(take_integer(&mut bytes)?);
@@ -135,7 +139,7 @@ impl CommittedOperation {
     }
 }
 
-/// The length and kind of a component in one number.
+/// Packs a component's length and kind into one integer.
 fn header(component: &Component) -> u64 {
     let (len, kind) = match component {
         Component::Retain(count) => (*count, RETAIN),

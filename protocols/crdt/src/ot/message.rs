@@ -1,4 +1,4 @@
-//! What clients and the server send each other.
+//! The messages exchanged between clients and the server.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,12 +10,13 @@ use seedbed_codec::varint;
 use super::TextOperation;
 use crate::versioning::{ActorId, Dot};
 
-/// The number of operations that led to a text. The empty text is revision 0.
+/// A version of the text, identified by the number of operations that produced it. The initial
+/// empty text is revision 0.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Revision(pub u64);
 
 impl Revision {
-    /// The revision after one more operation.
+    /// Returns the next revision.
     pub fn next(self) -> Self {
         Self(self.0 + 1)
     }
@@ -27,60 +28,63 @@ impl fmt::Display for Revision {
     }
 }
 
-/// From a client to the server.
+/// A message from a client to the server.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ClientMessage {
-    /// Submits an operation. It may arrive more than once.
+    /// Submits an operation. The message may arrive more than once.
     Submit {
-        /// Identifies the operation: its author, and its number among the author's, from 1.
+        /// The operation's identifier, which consists of its author and a per-author sequence
+        /// number starting at 1.
         id: Dot,
-        /// The revision that the operation was made for.
+        /// The revision that the operation is based on.
         base: Revision,
-        /// The operation.
+        /// The operation being submitted.
         operation: Arc<TextOperation>,
     },
-    /// Asks for what was committed after a revision.
+    /// Requests the operations committed after a given revision.
     Fetch {
-        /// Who asks.
+        /// The client making the request.
         client: ActorId,
-        /// The last revision that the client knows.
+        /// The latest revision that the client knows.
         after: Revision,
     },
 }
 
-/// From the server to a client.
+/// A message from the server to a client.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum ServerMessage {
-    /// Operations that were committed one after another. There can be none, if a client asks for
-    /// operations and has all of them.
+    /// A sequence of operations that were committed consecutively. It is empty if the requesting
+    /// client is already up to date.
     Committed(Vec<CommittedOperation>),
-    /// The whole text, for a client that needs operations which the server no longer has.
+    /// The whole text, sent to a client that needs operations that the server no longer has.
     Snapshot {
-        /// The revision that the client knew when it asked.
+        /// The latest revision that the client knew when it sent its request.
         after: Revision,
         /// The revision of the text.
         revision: Revision,
-        /// The text.
+        /// The server's text.
         text: Rope,
-        /// The number of the client's last operation that the text contains, or 0.
+        /// The sequence number of the client's last operation that is included in the text, or 0 if
+        /// there is none.
         applied: u64,
     },
 }
 
-/// An operation in its place in the server's order.
+/// An operation together with its position in the server's order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CommittedOperation {
-    /// The revision that the operation leads to.
+    /// The revision that the operation produces.
     pub revision: Revision,
-    /// Identifies the operation.
+    /// The operation's identifier.
     pub id: Dot,
-    /// The operation, made for the revision before. Its author gets an empty one, since it has the
-    /// operation.
+    /// The operation, based on the previous revision. Its author already has a copy, and so
+    /// receives an empty operation instead.
     pub operation: Arc<TextOperation>,
 }
 
 impl ClientMessage {
-    /// The length of an encoding like that of [`CommittedOperation::encode`].
+    /// Returns the size of the message in an encoding similar to that of
+    /// [`CommittedOperation::encode`].
     pub fn size_bytes(&self) -> usize {
         match self {
             Self::Submit {
@@ -97,7 +101,8 @@ impl ClientMessage {
 }
 
 impl ServerMessage {
-    /// The length of an encoding like that of [`CommittedOperation::encode`].
+    /// Returns the size of the message in an encoding similar to that of
+    /// [`CommittedOperation::encode`].
     pub fn size_bytes(&self) -> usize {
         match self {
             Self::Committed(operations) => {
@@ -117,7 +122,7 @@ impl ServerMessage {
     }
 }
 
-/// The size of a message's kind and of these integers.
+/// Returns the encoded size of a message tag followed by the given integers.
 fn size_bytes(integers: &[u64]) -> usize {
     let sizes = integers.iter().map(|integer| varint::size_bytes(*integer));
     1 + sizes.sum::<usize>()

@@ -1,9 +1,9 @@
-//! Operational transformation: many users edit one text, and a server puts their edits in order.
+//! Operational transformation, in which many users edit one text and a server orders their edits.
 //!
-//! Each user sees an edit at once, before anybody else knows of it. So two users can edit the same
-//! text at the same time, and each edit names positions in a text that the other user no longer
-//! has. An edit that arrives late is therefore *transformed*: its positions are moved by what was
-//! inserted and deleted before them.
+//! Users see their own edits immediately, before anyone else receives them. Two users can therefore
+//! edit the same text concurrently, and each edit refers to positions in a text that the other user
+//! no longer has. An edit that arrives late is *transformed*: its positions are shifted to account
+//! for the text inserted and deleted before them.
 //!
 //! ```text
 //!   Ann sees "eggs"             server "eggs"                Bob sees "eggs"
@@ -17,40 +17,44 @@
 //! ```
 //!
 //! [`TextOperation`] is an edit that can be [applied](TextOperation::apply),
-//! [composed](TextOperation::compose) with the next one, and
-//! [transformed](TextOperation::transform) against a concurrent one. [`Server`] and [`Client`] are
-//! state machines: they take a message and return what is to be sent.
+//! [composed](TextOperation::compose) with the next edit, and
+//! [transformed](TextOperation::transform) against a concurrent edit. [`Server`] and [`Client`] are
+//! state machines that take a message and return the messages to send.
 //!
 //! # Why there is a server
 //!
-//! Two concurrent operations can be transformed against each other, and both orders give the same
-//! text (property TP1). With three, the order matters. What is inserted on the two sides of a
-//! letter has an order as long as the letter is there. Once the letter is deleted, both insertions
-//! are at the same place, and a rule for ties decides. So replicas that get the deletion sooner or
-//! later disagree: property TP2 does not hold. `tests/order.rs` shows it with a text of one letter.
+//! Two concurrent operations can be transformed against each other so that both orders give the
+//! same text (property TP1). With three operations, the order matters. Insertions on either side of
+//! a character have a well-defined order as long as that character exists. Once it is deleted, both
+//! insertions are at the same position, and a tie-breaking rule orders them. Replicas that receive
+//! the deletion at different times therefore disagree, so property TP2 does not hold.
+//! `tests/order.rs` demonstrates this with a one-character text.
 //!
-//! The server avoids the question. It has one order, and each client has at most one operation in
-//! flight, so a client only ever transforms between its own edits and the server's next operation.
-//! That is the design of Jupiter (Nichols, Curtis, Dixon and Lamping, "High-latency, low-bandwidth
-//! windowing in the Jupiter collaboration system", UIST 1995), with the acknowledgements of Google
-//! Wave: the server keeps one history instead of one state for each client.
+//! The server avoids this problem by imposing a single order. Each client has at most one operation
+//! in flight, so it only ever transforms between its own edits and the server's next operation.
+//! This is the design of Jupiter (Nichols, Curtis, Dixon and Lamping, "High-latency, low-bandwidth
+//! windowing in the Jupiter collaboration system", UIST 1995), combined with Google Wave's
+//! acknowledgements, which let the server keep a single history instead of separate state for each
+//! client.
 //!
 //! # Invariants
 //!
-//! - When all messages have arrived, all clients have the server's text.
-//! - No two characters ever trade places, for any user. What was typed between two characters stays
-//!   between them.
-//! - Where several users type at the same place, the operation that reaches the server later goes
-//!   first. A user types on behind their own last letter, so words do not mix.
-//! - An operation has an identity, its [`Dot`](crate::versioning::Dot), and is applied once,
-//!   however often it arrives.
-//! - Both sides transform against the same operations, one after another. Composed operations are
-//!   transformed differently if text was typed where other text was deleted, so only the author
-//!   composes, before the server sees the operation.
-//! - The server keeps a bounded number of operations. A client that was away for longer gets the
-//!   whole text, and transforms its edits against the
-//!   [difference](TextOperation::difference). It keeps all that its user typed. But a difference is
-//!   a guess, so that text can end up in another place, and a deletion can be undone.
+//! - Once all messages have been delivered, every client has the same text as the server.
+//! - No user ever sees two characters swap places. Text typed between two characters stays between
+//!   them.
+//! - If several users type at the same position, the operation that reaches the server later is
+//!   placed first. Each user continues typing after their own last character, so words are not
+//!   interleaved.
+//! - An operation is identified by its [`Dot`](crate::versioning::Dot), and is applied only once
+//!   even if it arrives several times.
+//! - The client and the server transform against the same operations, one at a time. Composed
+//!   operations transform differently if text was typed where other text was deleted. Only the
+//!   author therefore composes operations, and does so before the server sees them.
+//! - The server keeps a bounded number of operations. A client that has fallen further behind
+//!   receives the whole text, and transforms its edits against the
+//!   [difference](TextOperation::difference). Everything that its user typed is preserved. However,
+//!   the difference only approximates the real edits, so typed text can end up in the wrong
+//!   position and a deletion can be undone.
 //!
 //! # What real systems do
 //!
@@ -60,18 +64,18 @@
 //! | ShareDB | JSON, text, and other types with a transformation |
 //! | CKEditor 5 | a tree of elements |
 //!
-//! All of them have a server that puts operations in order.
-//! They also transform the cursors and selections of other users, and undo one user's edits among
-//! those of others. Neither is here, nor is formatted text.
+//! All of these systems use a server to order operations. They also transform other users' cursors
+//! and selections, and can undo one user's edits without affecting those of others. This module
+//! implements neither feature, and does not support formatted text.
 //!
-//! # What it can't do
+//! # Limitations
 //!
-//! - Work without the server. Two clients that can reach each other and not the server exchange
-//!   nothing. [`merge`](crate::merge) and sequence CRDTs can do that.
-//! - Move text. A paragraph that one user cuts and pastes while another one edits it loses those
-//!   edits: they were made to the deleted copy.
-//! - Know what a text means. Two users who correct the same word at the same time get both
-//!   corrections.
+//! - The server is required. Two clients that can reach each other but not the server cannot
+//!   exchange edits. [`merge`](crate::merge) and sequence CRDTs do not have this limitation.
+//! - There is no move operation. If one user cuts and pastes a paragraph while another edits it,
+//!   the edits are lost, because they were made to the deleted copy.
+//! - The meaning of the text is not considered. If two users correct the same word concurrently,
+//!   both corrections are kept.
 
 mod buffer;
 mod client;

@@ -1,4 +1,4 @@
-//! Operations on text: what an edit retains, inserts and deletes.
+//! Text operations, which describe the characters that an edit retains, inserts and deletes.
 
 use ropey::Rope;
 
@@ -7,16 +7,16 @@ use super::parts::Part;
 /// One component of a [`TextOperation`]. Counts are in characters (Unicode scalar values).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Component {
-    /// Skips this many characters and leaves them as they are.
+    /// Skips the given number of characters, leaving them unchanged.
     Retain(usize),
-    /// Inserts a text.
+    /// Inserts the given text.
     Insert(String),
-    /// Deletes this many characters.
+    /// Deletes the given number of characters.
     Delete(usize),
 }
 
-/// Walks through a text from its beginning and changes it on the way. What follows the last
-/// component stays as it is.
+/// A sequence of components that are applied in order from the start of a text. Any text after the
+/// last component is unchanged.
 ///
 /// ```text
 ///   text         milk, eggs
@@ -24,34 +24,34 @@ pub enum Component {
 ///   result       milk and flour
 /// ```
 ///
-/// Operations are kept normal: no component is empty, neighbours are of different kinds, and the
-/// last one is no retain. So operations that do the same steps are equal, however they were put
-/// together.
+/// Operations are kept in normal form, in which no component is empty, adjacent components have
+/// different kinds, and the last component is not a retain. Operations that perform the same steps
+/// are therefore equal, regardless of how they were built.
 ///
-/// An insertion beside a deletion can come before or after it. Both give the same text, but they
-/// are different operations: the place decides on which side the text ends up of what another user
-/// inserts in the middle of the deleted part.
+/// An insertion next to a deletion can come before or after it. Both orders produce the same text,
+/// but they are different operations. If another user inserts text inside the deleted range, the
+/// order decides which of the two insertions comes first.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct TextOperation {
     components: Vec<Component>,
 }
 
-/// One replacement in a text, as an editor reports it. Counts are in characters.
+/// A single replacement in a text, as reported by an editor. Counts are in characters.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct TextEdit {
-    /// The number of characters before the change.
+    /// The number of characters that precede the edit's position.
     pub position: usize,
-    /// How many characters are deleted there.
+    /// The number of characters deleted at the position.
     pub delete_count: usize,
-    /// The text that is inserted there.
+    /// The text inserted at the position.
     pub insert: String,
 }
 
-/// An operation reaches beyond the end of a text.
+/// The error returned when an operation extends beyond the end of a text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 #[error("the operation needs a text of {needed} characters, but this one has {len}")]
 pub struct OutOfRangeError {
-    /// The length that the operation needs, in characters.
+    /// The text length that the operation requires, in characters.
     pub needed: usize,
     /// The length of the text, in characters.
     pub len: usize,
@@ -80,30 +80,31 @@ impl FromIterator<Component> for TextOperation {
 }
 
 impl TextOperation {
-    /// The components, in the order of the text.
+    /// Returns the components in text order.
     pub fn components(&self) -> &[Component] {
         &self.components
     }
 
-    /// Whether it changes nothing.
+    /// Returns whether the operation has no effect.
     pub fn is_empty(&self) -> bool {
         self.components.is_empty()
     }
 
-    /// The length that a text must have at least, in characters.
+    /// Returns the minimum length, in characters, of a text to which the operation can be applied.
     pub fn len_needed(&self) -> usize {
         let counts = self.components.iter().map(|component| match component {
             Component::Retain(count) | Component::Delete(count) => *count,
             Component::Insert(_) => 0,
         });
-        // An edit can name any position. Where the sum saturates, no text is long enough.
+        // An edit can specify any position, so the sum may overflow. Saturating is safe, because no
+        // text is that long.
         counts.fold(0, usize::saturating_add)
     }
 
-    /// Changes `text`.
+    /// Applies the operation to `text`.
     ///
     /// # Errors
-    /// If the text is too short, which leaves it unchanged.
+    /// Returns an error and leaves the text unchanged if the text is too short.
     pub fn apply(&self, text: &mut Rope) -> Result<(), OutOfRangeError> {
         self.check(text.len_chars())?;
         let mut position = 0;
@@ -120,7 +121,7 @@ impl TextOperation {
         Ok(())
     }
 
-    /// Checks that a text of `len` characters is long enough.
+    /// Checks that a text of `len` characters is long enough for the operation.
     pub(super) fn check(&self, len: usize) -> Result<(), OutOfRangeError> {
         let needed = self.len_needed();
         if needed > len {
@@ -129,7 +130,7 @@ impl TextOperation {
         Ok(())
     }
 
-    /// Appends a part of a component. After the last one comes [`trim`](Self::trim).
+    /// Appends all or part of a component. Call [`trim`](Self::trim) after appending the last part.
     pub(super) fn push(&mut self, part: Part<'_>) {
         match (self.components.last_mut(), part) {
             (_, Part::Retain(0) | Part::Insert("") | Part::Delete(0)) => {}
@@ -144,7 +145,7 @@ impl TextOperation {
         }
     }
 
-    /// Removes a retain at the end.
+    /// Removes a trailing retain.
     pub(super) fn trim(&mut self) {
         if let Some(Component::Retain(_)) = self.components.last() {
             self.components.pop();

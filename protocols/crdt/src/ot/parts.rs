@@ -1,11 +1,11 @@
-//! Splits the components of an operation where those of another one end.
+//! Splits the components of one operation at the component boundaries of another.
 
 use std::mem;
 use std::slice;
 
 use super::{Component, TextOperation};
 
-/// A component, or a part of it.
+/// All or part of a component.
 #[derive(Clone, Copy)]
 pub(super) enum Part<'a> {
     Retain(usize),
@@ -24,7 +24,7 @@ impl<'a> From<&'a Component> for Part<'a> {
 }
 
 impl Part<'_> {
-    /// The number of characters that it retains, inserts or deletes.
+    /// Returns the number of characters retained, inserted or deleted.
     pub(super) fn len(&self) -> usize {
         match self {
             Part::Retain(count) | Part::Delete(count) => *count,
@@ -33,7 +33,7 @@ impl Part<'_> {
     }
 }
 
-/// The parts of an operation that are still to be combined with another one.
+/// The parts of an operation that have not yet been combined with the other operation.
 pub(super) struct Parts<'a> {
     next: Option<Part<'a>>,
     rest: slice::Iter<'a, Component>,
@@ -46,12 +46,13 @@ impl<'a> Parts<'a> {
         Self { next, rest }
     }
 
-    /// The next part. There is none at the end, which retains whatever follows.
+    /// Returns the next part, or `None` at the end of the operation, where the remaining text is
+    /// implicitly retained.
     pub(super) fn peek(&self) -> Option<Part<'a>> {
         self.next
     }
 
-    /// Takes the next part, or its first `len` characters if it is longer.
+    /// Consumes the next part, or only its first `len` characters if it is longer.
     pub(super) fn take(&mut self, len: usize) -> Option<Part<'a>> {
         let (taken, left) = match self.next? {
             Part::Retain(count) if count > len => (Part::Retain(len), Part::Retain(count - len)),
@@ -66,7 +67,7 @@ impl<'a> Parts<'a> {
         Some(taken)
     }
 
-    /// Takes the next part.
+    /// Consumes the whole of the next part.
     pub(super) fn take_all(&mut self) -> Option<Part<'a>> {
         let next = self.rest.next().map(Part::from);
         mem::replace(&mut self.next, next)

@@ -1,4 +1,5 @@
-//! The server: it puts the operations of all clients into one order.
+//! The operational transformation server, which puts the operations of all clients into a single
+//! order.
 
 use std::sync::Arc;
 
@@ -11,40 +12,41 @@ use super::{
 };
 use crate::versioning::{ActorId, Dot, VersionVector};
 
-/// Holds the text and the order of the operations that led to it.
+/// A server that holds the text and the sequence of operations that produced it.
 ///
-/// A client's operation was made for an older revision, if others were faster. The server
-/// transforms it against each operation that the client had not seen, applies it, and sends it to
-/// all clients.
+/// A client's operation is based on an old revision if other operations reached the server first.
+/// The server transforms it against each operation that the client had not seen, applies it, and
+/// sends it to all clients.
 ///
-/// The last operations are kept, for clients that are behind. A client that is even older gets the
-/// [whole text](ServerMessage::Snapshot).
+/// The server keeps the most recent operations for clients that are behind. A client that is too
+/// far behind receives the [whole text](ServerMessage::Snapshot).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Server {
     text: Rope,
     revision: Revision,
-    /// The last operations, in order.
+    /// The most recent operations, in order.
     history: Vector<CommittedOperation>,
     history_len_max: usize,
-    /// The operations that are part of the text.
+    /// The operations that have been applied to the text.
     applied: VersionVector,
 }
 
-/// What the server does after a message.
+/// The result of handling a client's message.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Reply {
-    /// What it sends to the client that sent the message.
+    /// The response to the client that sent the message.
     pub to_sender: ServerMessage,
-    /// The operation that the message added, if it added one. The server sends it to all other
-    /// clients. One that can crash writes it to a log before it sends anything.
+    /// The newly committed operation, if any, which is sent to all other clients. A server that can
+    /// crash must write it to a log before sending anything.
     pub committed: Option<CommittedOperation>,
 }
 
-/// The server refuses a message, and its state is unchanged. No [`Client`](super::Client) sends
-/// such a message to a server that has kept all it committed.
+/// The reason why the server rejected a message, leaving its state unchanged. A
+/// [`Client`](super::Client) never causes this error unless the server has lost committed
+/// operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum RefusedError {
-    /// The client knows a revision that the server does not.
+    /// The client refers to a revision that the server does not have.
     #[error("the client claims revision {known}, but the latest is {last}")]
     UnknownRevision {
         /// The revision in the message.
@@ -52,19 +54,20 @@ pub enum RefusedError {
         /// The server's revision.
         last: Revision,
     },
-    /// The client has submitted an operation before this one that the server does not know.
+    /// The server has not received an earlier operation from the same client.
     #[error("operation {id} follows one that never arrived")]
     MissingOperation {
         /// The operation in the message.
         id: Dot,
     },
-    /// The operation was made for a longer text.
+    /// The operation extends beyond the end of the text.
     #[error(transparent)]
     OutOfRange(#[from] OutOfRangeError),
 }
 
 impl Server {
-    /// A server with an empty text that keeps the last `history_len_max` operations.
+    /// Creates a server that starts with an empty text and keeps the last `history_len_max`
+    /// operations.
     pub fn new(history_len_max: usize) -> Self {
         Self {
             text: Rope::new(),
@@ -75,8 +78,8 @@ impl Server {
         }
     }
 
-    /// A server that goes on with a text of this revision, which has these operations of its clients. It no longer
-    /// has the operations themselves.
+    /// Creates a server that resumes from `text` at `revision`. `applied` identifies the client
+    /// operations that the text includes. The history of operations starts empty.
     pub fn resume(
         text: Rope,
         revision: Revision,
@@ -92,31 +95,32 @@ impl Server {
         }
     }
 
-    /// The text.
+    /// Returns the current text.
     pub fn text(&self) -> &Rope {
         &self.text
     }
 
-    /// The revision of the text.
+    /// Returns the revision of the current text.
     pub fn revision(&self) -> Revision {
         self.revision
     }
 
-    /// The last operations, in order.
+    /// Returns the most recent operations, in order.
     pub fn history(&self) -> impl ExactSizeIterator<Item = &CommittedOperation> {
         self.history.iter()
     }
 
-    /// What the server has to keep, in bytes: the text, the history and a counter for each client.
+    /// Returns the size in bytes of the server's state, which consists of the text, the history and
+    /// one counter per client.
     pub fn size_bytes(&self) -> usize {
         let history = self.history.iter().map(CommittedOperation::size_bytes);
         self.text.len_bytes() + history.sum::<usize>() + self.applied.size_bytes()
     }
 
-    /// Handles a message of a client.
+    /// Handles a message from a client.
     ///
     /// # Errors
-    /// If the message makes no sense. Nothing changes then.
+    /// Returns an error and leaves the server unchanged if the message is invalid.
     pub fn receive(&mut self, message: &ClientMessage) -> Result<Reply, RefusedError> {
         let (client, known) = match message {
             ClientMessage::Submit { id, base, .. } => (id.actor, *base),
@@ -128,9 +132,11 @@ impl Server {
         }
         let missing = self.committed_after(known);
         if let ClientMessage::Submit { id, operation, .. } = message
-            // Otherwise it was sent again since the answer was lost, and is answered again.
+            // If the operation has already been applied, the message is a retry after a lost
+            // response, so the server only needs to respond again.
             && !self.applied.contains(*id)
-            // Otherwise the client gets the whole text, and transforms the operation itself.
+            // If the history is too short, the client receives the whole text and transforms the
+            // operation itself.
             && let Some(missing) = &missing
         {
             return self.commit(*id, operation, missing);
@@ -150,11 +156,11 @@ impl Server {
         })
     }
 
-    /// Adds an operation that was committed before. A server that restarts replays its log, and so
-    /// gets back the state that it had.
+    /// Applies a previously committed operation. A restarted server recovers its state by replaying
+    /// its log through this method.
     ///
     /// # Panics
-    /// If it is not the next operation.
+    /// Panics if `committed` is not the next operation in order.
     pub fn replay(&mut self, committed: CommittedOperation) {
         let CommittedOperation {
             revision,
@@ -173,19 +179,20 @@ impl Server {
         }
     }
 
-    /// Forgets a client that will never send anything again, not even a duplicate.
+    /// Discards the state kept for a client. The client must never send another message, not even a
+    /// duplicate.
     pub fn forget(&mut self, client: ActorId) {
         self.applied.set(client, 0);
     }
 
-    /// The operations after a revision, if all of them are kept.
+    /// Returns the operations after `revision`, or `None` if some are no longer in the history.
     fn committed_after(&self, revision: Revision) -> Option<Vector<CommittedOperation>> {
         let count = usize::try_from(self.revision.0 - revision.0).ok()?;
         let first = self.history.len().checked_sub(count)?;
         Some(self.history.skip(first))
     }
 
-    /// Applies a new operation, whose author had not seen those that are `missing`.
+    /// Commits a new operation whose author had not seen the operations in `missing`.
     fn commit(
         &mut self,
         id: Dot,

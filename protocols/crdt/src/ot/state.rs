@@ -1,4 +1,4 @@
-//! What a client keeps across a restart.
+//! The encoding of the client state that must survive a restart.
 
 use std::sync::Arc;
 
@@ -11,11 +11,13 @@ use super::{Client, DecodeError, Revision, TextOperation};
 use crate::versioning::ActorId;
 
 impl Client {
-    /// Appends all that the client needs to go on: the confirmed text, and the user's edits after it. It must be
-    /// durable before what the client [submits](Self::pending) is sent. Otherwise the client could give the same
-    /// identity to two operations.
+    /// Appends the state that the client needs to resume, including the confirmed text and the
+    /// user's unconfirmed edits. This state must be durable before the client
+    /// [submits](Self::pending) an operation. Otherwise the client could reuse an identifier for a
+    /// different operation.
     pub fn encode(&self, out: &mut Vec<u8>) {
-        // What others have done can leave nothing of an operation. It is in flight all the same.
+        // Transformation against remote operations can leave the in-flight operation empty, so a
+        // separate flag records that it exists.
         let has_one = self.in_flight.is_some().into();
         let integers = [self.id.0.into(), self.submitted, self.revision.0, has_one];
         for integer in integers {
@@ -31,10 +33,10 @@ impl Client {
         }
     }
 
-    /// Reads what [`encode`](Self::encode) wrote, from the front of `bytes`.
+    /// Decodes a client written by [`encode`](Self::encode) from the front of `bytes`.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn decode(bytes: &mut &[u8]) -> Result<Self, DecodeError> {
         let id = u32::try_from(take_integer(bytes)?).map_err(|_| DecodeError::InvalidInteger)?;
         let submitted = take_integer(bytes)?;
@@ -64,7 +66,7 @@ impl Client {
     }
 }
 
-/// Appends a part, its length before it.
+/// Appends `part`, prefixed with its length.
 fn push_part(part: &[u8], out: &mut Vec<u8>) {
     varint::push(part.len() as u64, out);
     out.extend_from_slice(part);

@@ -1,4 +1,4 @@
-//! Dotted version vector sets: the concurrent values of a key, with their causal history.
+//! Dotted version vector sets, which hold the concurrent values of a key and their causal history.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -11,16 +11,16 @@ use super::encoding::{
 use super::vector::compare;
 use super::{ActorId, Causality, EncodedVersions, VersionVector};
 
-/// Identifies one event: the `counter`-th of `actor`, from 1.
+/// The identifier of one event, which consists of an actor and a counter that starts at 1.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Dot {
-    /// The actor.
+    /// The actor that performed the event.
     pub actor: ActorId,
-    /// The number of the event among those of the actor, from 1.
+    /// The event's sequence number at the actor, starting at 1.
     pub counter: u64,
 }
 
-/// Prints as `1:3`: the third event of actor 1.
+/// Formats the dot as `actor:counter`. For example, `1:3` is the third event of actor 1.
 impl fmt::Display for Dot {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}:{}", self.actor, self.counter)
@@ -29,9 +29,9 @@ impl fmt::Display for Dot {
 
 /// The current values of one key, also called *siblings*, and the causal history of the key.
 ///
-/// Each value has a [`Dot`]: the write that created it. The history contains the dots of all writes
-/// that are known, so a dot in the history without a value belongs to a write that was replaced.
-/// That is all [`merge`](Self::merge) needs to know:
+/// Each value has a [`Dot`] that identifies the write that created it. The history contains the
+/// dots of all known writes, so a dot that is in the history but has no value belongs to a replaced
+/// write. That is all the information that [`merge`](Self::merge) needs:
 ///
 /// ```text
 ///   actor   counter   values                  the history is {1:4, 2:1}
@@ -44,16 +44,16 @@ impl fmt::Display for Dot {
 /// sends the context back with its next write. [`put`](Self::put) replaces the values that the
 /// context contains, and keeps the others as siblings.
 ///
-/// The representation is that of Almeida, Baquero, Gonçalves, Preguiça and Fonte, "Scalable and
+/// The representation follows Almeida, Baquero, Gonçalves, Preguiça and Fonte, "Scalable and
 /// Accurate Causality Tracking for Eventually Consistent Stores" (DAIS 2014), with one difference.
-/// There, the values of an actor are always its latest writes without a gap, so their dots follow
+/// In the paper, an actor's values are always its latest consecutive writes, so their dots follow
 /// from their positions. Here, [`retain_latest`](Self::retain_latest) can remove a newer write and
 /// keep an older one, so each value stores its counter.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct DottedVersions<V> {
-    /// Sorted by actor.
+    /// The entries, sorted by actor.
     entries: Vec<Entry<V>>,
-    /// Values without a dot, sorted, without duplicates.
+    /// The values without a dot, sorted and deduplicated.
     anonymous: Vec<V>,
 }
 
@@ -61,7 +61,8 @@ pub struct DottedVersions<V> {
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 struct Entry<V> {
     actor: ActorId,
-    /// Writes 1 to `counter` are known. Never zero.
+    /// The number of known writes, which is never zero. The writes are numbered from 1 to
+    /// `counter`.
     counter: u64,
     /// The writes that were not replaced, newest first.
     values: Vec<Dotted<V>>,
@@ -84,17 +85,19 @@ impl<V> Default for DottedVersions<V> {
 }
 
 impl<V: Clone + Ord> DottedVersions<V> {
-    /// The causal history: what a client that has read these values sends with its next write.
+    /// Returns the causal history, which a client that has read these values sends with its next
+    /// write.
     pub fn context(&self) -> VersionVector {
         VersionVector::from_sorted(self.history())
     }
 
-    /// Stores a write that `actor` accepts from a client with this `context`. Values that the
-    /// context contains are replaced; the others were written concurrently, and stay as siblings.
+    /// Stores a write that `actor` accepted from a client with the given `context`. Values that the
+    /// context contains are replaced. The others were written concurrently, and are kept as
+    /// siblings.
     ///
-    /// The value gets the next dot of `actor`, which no other write may use. So `actor` must be the
-    /// replica that holds this set, and the set must be its current one. The counter of the dot is
-    /// `context().get(actor)` afterwards.
+    /// The value gets the next dot of `actor`, which no other write may use. `actor` must therefore
+    /// be the replica that holds this set, and this must be the replica's current copy of the set.
+    /// Afterwards, `context().get(actor)` returns the dot's counter.
     pub fn put(&mut self, context: &VersionVector, value: V, actor: ActorId) {
         self.merge(&Self::replaced(context));
         let entry = self.entry(actor);
@@ -104,13 +107,13 @@ impl<V: Clone + Ord> DottedVersions<V> {
         entry.values.insert(0, Dotted { counter, value });
     }
 
-    /// Stores a value without a dot: one that comes from outside, such as an import, where no actor
-    /// accepts the write.
+    /// Stores a value without a dot. This is intended for external values, such as imported data,
+    /// whose writes were not accepted by any actor.
     ///
-    /// Without a dot nobody can tell whether a context contains the value. It stays until the set
-    /// is merged with a strictly newer history. So it can survive a write by a client that has read
-    /// it (a false sibling), and it can be lost to a newer history that never contained it. Give a
-    /// value a dot, with [`put`](Self::put), wherever a replica can.
+    /// Without a dot, it is impossible to determine whether a context contains the value. The value
+    /// is kept until the set is merged with a strictly newer history. It can therefore survive a
+    /// write by a client that has read it (a false sibling), or be lost to a newer history that
+    /// never contained it. Use [`put`](Self::put) to give a value a dot wherever possible.
     pub fn put_anonymous(&mut self, context: &VersionVector, value: V) {
         self.merge(&Self::replaced(context));
         if let Err(at) = self.anonymous.binary_search(&value) {
@@ -118,11 +121,11 @@ impl<V: Clone + Ord> DottedVersions<V> {
         }
     }
 
-    /// Merges what another replica knows of the key. A value stays if both sets have it, or if one
-    /// has it and the other does not know its dot yet. The order of merges matters only to values
-    /// without a dot.
+    /// Merges another replica's set for the key into this set. A value is kept if both sets contain
+    /// it, or if one set contains it and the other has not yet seen its dot. The order of merges
+    /// affects only values without a dot.
     pub fn merge(&mut self, other: &Self) {
-        // First, since it compares the histories as they are before the merge.
+        // This must come first, because it compares the histories as they were before the merge.
         self.merge_anonymous(other);
         for theirs in &other.entries {
             match self.position(theirs.actor) {
@@ -132,13 +135,13 @@ impl<V: Clone + Ord> DottedVersions<V> {
         }
     }
 
-    /// The values: by actor, the newest of each first, then those without a dot. Equal sets give
-    /// the same order.
+    /// Returns the values, ordered by actor and then newest first, followed by the values without a
+    /// dot. Equal sets return the same order.
     pub fn values(&self) -> Vec<&V> {
         self.iter().map(|(_, value)| value).collect()
     }
 
-    /// The values with their dots, in the order of [`values`](Self::values).
+    /// Returns the values with their dots, in the same order as [`values`](Self::values).
     pub fn iter(&self) -> impl Iterator<Item = (Option<Dot>, &V)> + '_ {
         let dotted = self.entries.iter().flat_map(|entry| {
             let actor = entry.actor;
@@ -150,39 +153,40 @@ impl<V: Clone + Ord> DottedVersions<V> {
         dotted.chain(self.anonymous.iter().map(|value| (None, value)))
     }
 
-    /// The number of values. More than one is a conflict.
+    /// Returns the number of values. More than one value indicates a conflict.
     pub fn sibling_count(&self) -> usize {
         let dotted: usize = self.entries.iter().map(|entry| entry.values.len()).sum();
         dotted + self.anonymous.len()
     }
 
-    /// Whether it holds no value.
+    /// Returns whether the set has no values.
     pub fn is_empty(&self) -> bool {
         self.sibling_count() == 0
     }
 
-    /// How the history of this set relates to that of `other`. Values play no part in it.
+    /// Compares the history of this set with that of `other`, ignoring the values.
     pub fn compare(&self, other: &Self) -> Causality {
         compare(self.history(), other.history())
     }
 
-    /// Whether the history of `other` contains this one, and more: this set is outdated.
+    /// Returns whether the history of `other` strictly contains this set's history, which means
+    /// that this set is outdated.
     pub fn is_before(&self, other: &Self) -> bool {
         self.compare(other) == Causality::Before
     }
 
-    /// Whether this history contains that of `other`.
+    /// Returns whether this set's history contains that of `other`.
     pub fn covers(&self, other: &Self) -> bool {
         matches!(self.compare(other), Causality::Equal | Causality::After)
     }
 
-    /// Whether each history contains a write that the other one lacks.
+    /// Returns whether each set's history contains a write that the other lacks.
     pub fn is_concurrent(&self, other: &Self) -> bool {
         self.compare(other) == Causality::Concurrent
     }
 
-    /// Whether both have the same history and values with the same dots. Values themselves are not
-    /// compared, and those without a dot are ignored.
+    /// Returns whether both sets have the same history and their values have the same dots. The
+    /// values themselves are not compared, and values without a dot are ignored.
     pub fn has_same_dots(&self, other: &Self) -> bool {
         let dots = |set: &Self| -> Vec<Option<Dot>> {
             let dots = set.iter().map(|(dot, _)| dot);
@@ -191,20 +195,21 @@ impl<V: Clone + Ord> DottedVersions<V> {
         self.history().eq(other.history()) && dots(self) == dots(other)
     }
 
-    /// The greatest value by `order`. Equal ones are told apart by their own order and then by
-    /// their dots, so that all replicas choose the same.
+    /// Returns the greatest value according to `order`. Ties are broken by the values' natural
+    /// order and then by their dots, so that all replicas choose the same value.
     pub fn last(&self, order: impl Fn(&V, &V) -> Ordering) -> Option<&V> {
         self.latest(order).map(|(_, value)| value)
     }
 
-    /// Keeps only the [`last`](Self::last) value by `order`, such as that of timestamps: *last
-    /// write wins*. The history stays, so the discarded values don't return with the next merge.
+    /// Keeps only the [`last`](Self::last) value according to `order`. With timestamp order, this
+    /// implements *last write wins*. The history is kept, so the discarded values do not return
+    /// with the next merge.
     ///
-    /// A write must be greater than those that it replaced, as it is by Lamport or hybrid
-    /// timestamps. By wall clocks it may not be. Suppose that c replaced a, although a > b > c. One
-    /// replica discards b in favour of a, another one discards c in favour of b, and a merge of the
-    /// two leaves nothing. So where wall clocks decide, they must decide alone: call
-    /// [`put`](Self::put) with an empty context, which replaces nothing.
+    /// A write must be ordered after the writes that it replaced. Lamport and hybrid timestamps
+    /// guarantee this, but wall clocks do not. Suppose that c replaced a, although a > b > c. One
+    /// replica discards b in favour of a, another discards c in favour of b, and merging the two
+    /// leaves no value. If wall clocks are used, they must therefore be the only criterion. To
+    /// ensure this, call [`put`](Self::put) with an empty context, which replaces nothing.
     pub fn retain_latest(&mut self, order: impl Fn(&V, &V) -> Ordering) {
         let Some((latest, value)) = self.latest(order) else {
             return;
@@ -221,8 +226,8 @@ impl<V: Clone + Ord> DottedVersions<V> {
             .retain(|anonymous| latest.is_none() && *anonymous == value);
     }
 
-    /// Replaces all values by the one that `resolve` makes of them. It has no dot: the client that
-    /// resolves a conflict sends the value back to a replica, which gives it one with
+    /// Replaces all values with the result of `resolve`. The result has no dot, because the client
+    /// that resolves a conflict sends it back to a replica, which assigns a dot with
     /// [`put`](Self::put). An empty set stays empty.
     pub fn reconcile(&mut self, resolve: impl FnOnce(&[&V]) -> V) {
         if self.is_empty() {
@@ -235,7 +240,7 @@ impl<V: Clone + Ord> DottedVersions<V> {
         self.anonymous = vec![resolved];
     }
 
-    /// A set that knows the writes of `context`, all of them replaced.
+    /// Returns a set in which all writes of `context` are known and have been replaced.
     fn replaced(context: &VersionVector) -> Self {
         let entries = context.iter().map(|(actor, counter)| Entry {
             actor,
@@ -277,7 +282,8 @@ impl<V: Clone + Ord> DottedVersions<V> {
         }
     }
 
-    /// The entry of `actor`, which the caller must leave with a counter above zero.
+    /// Returns the entry for `actor`, creating it if necessary. The caller must ensure that the
+    /// entry's counter ends up above zero.
     fn entry(&mut self, actor: ActorId) -> &mut Entry<V> {
         let at = self.position(actor).unwrap_or_else(|at| {
             let unknown = Entry {
@@ -313,17 +319,17 @@ impl<V: Clone> Entry<V> {
     }
 
     fn has_value(&self, counter: u64) -> bool {
-        // Newest first, so the order is reversed.
+        // The values are sorted newest first, so the comparison is reversed.
         let search = |dotted: &Dotted<V>| counter.cmp(&dotted.counter);
         self.values.binary_search_by(search).is_ok()
     }
 }
 
-/// Bytes of an entry in the encoding, without its values.
+/// The encoded size of an entry in bytes, excluding its values.
 pub(super) const ENTRY_BYTES: usize = 4 + 8 + 4;
 
 impl DottedVersions<Bytes> {
-    /// The length of the encoding.
+    /// Returns the length of the encoding in bytes.
     pub fn size_bytes(&self) -> usize {
         let dotted = self.entries.iter().flat_map(|entry| &entry.values);
         let dotted_bytes: usize = dotted.map(|dotted| 8 + 4 + dotted.value.len()).sum();
@@ -331,7 +337,7 @@ impl DottedVersions<Bytes> {
         4 + self.entries.len() * ENTRY_BYTES + dotted_bytes + 4 + anonymous_bytes
     }
 
-    /// Appends the encoding. Integers are little-endian:
+    /// Appends the set's encoding. Integers are little-endian:
     ///
     /// ```text
     ///   u32   number of entries             u32   number of values without a dot
@@ -359,10 +365,11 @@ impl DottedVersions<Bytes> {
         push_sorted_values(&self.anonymous, out);
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Decodes the output of [`encode`](Self::encode). `bytes` must contain the encoding and
+    /// nothing else.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         EncodedVersions::new(bytes).map(Self::from)
     }

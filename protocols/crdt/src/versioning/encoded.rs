@@ -1,4 +1,5 @@
-//! Encoded version sets, read in place: most questions about a stored set can be answered without building it.
+//! Encoded version sets that are read in place. Most queries about a stored set can be answered
+//! without decoding it.
 
 use std::hash::{Hash, Hasher};
 
@@ -7,17 +8,18 @@ use super::encoding::{DecodeError, ReadChecked, Reader, read_value_after};
 use super::vector::compare;
 use super::{ActorId, Causality, VersionVector};
 
-/// The encoding of [`DottedVersions`](super::DottedVersions), in which nothing is wrong.
+/// A validated encoding of [`DottedVersions`](super::DottedVersions).
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct EncodedVersions<'a> {
     bytes: &'a [u8],
 }
 
 impl<'a> EncodedVersions<'a> {
-    /// Checks what [`DottedVersions::encode`](super::DottedVersions::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Validates the output of [`DottedVersions::encode`](super::DottedVersions::encode). `bytes`
+    /// must contain the encoding and nothing else.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn new(bytes: &'a [u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let mut last_actor = None;
@@ -36,12 +38,12 @@ impl<'a> EncodedVersions<'a> {
         Ok(Self { bytes })
     }
 
-    /// Takes bytes that were checked before. With others, the methods panic.
+    /// Wraps bytes that have already been validated. The methods panic if the bytes are invalid.
     pub fn checked(bytes: &'a [u8]) -> Self {
         Self { bytes }
     }
 
-    /// The length of the encoding.
+    /// Returns the length of the encoding in bytes.
     pub fn size_bytes(self) -> usize {
         self.bytes.len()
     }
@@ -72,7 +74,7 @@ impl<'a> EncodedVersions<'a> {
         Reader::new(self.bytes)
     }
 
-    /// The actors and their counters, sorted by actor.
+    /// Returns the actors and their counters, sorted by actor.
     fn history(self) -> impl Iterator<Item = (ActorId, u64)> {
         let mut reader = self.reader();
         (0..reader.checked_u32()).map(move |_| {
@@ -86,7 +88,7 @@ impl<'a> EncodedVersions<'a> {
     }
 }
 
-/// Equal to the hash of the [`DottedVersions`](super::DottedVersions) that are encoded.
+/// Produces the same hash as the decoded [`DottedVersions`](super::DottedVersions).
 impl Hash for EncodedVersions<'_> {
     fn hash<H: Hasher>(&self, state: &mut H) {
         let mut reader = self.reader();
@@ -108,11 +110,12 @@ impl Hash for EncodedVersions<'_> {
     }
 }
 
-/// Reads all values from the front of an encoding.
+/// An iterator over all values in an encoding.
 struct Values<'a> {
     reader: Reader<'a>,
     entries_left: u32,
-    /// Of the entry that is being read, or of those without a dot.
+    /// The number of values left to read in the current entry or in the list of values without a
+    /// dot.
     values_left: u32,
     are_dotted: bool,
 }
@@ -141,13 +144,14 @@ impl<'a> Iterator for Values<'a> {
     }
 }
 
-/// Reads an entry and returns its actor.
+/// Validates an entry and returns its actor.
 fn check_entry(reader: &mut Reader<'_>) -> Result<ActorId, DecodeError> {
     let (actor, counter) = (ActorId(reader.u32()?), reader.u64()?);
     if counter == 0 {
         return Err(DecodeError::ZeroCounter(actor));
     }
-    // Dots descend from the counter of the entry, and stay above zero.
+    // The dots' counters must be positive, in descending order, and no greater than the entry's
+    // counter.
     let mut highest = counter;
     for _ in 0..reader.count(8 + 4)? {
         let dot = reader.u64()?;

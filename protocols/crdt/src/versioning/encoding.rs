@@ -1,5 +1,5 @@
-//! Reads and writes the byte encoding that the types of this folder share: little-endian integers,
-//! with a count or a length before everything whose size varies.
+//! The byte encoding shared by the types in this folder. Integers are little-endian, and every
+//! variable-size field is prefixed with a count or length.
 
 use bytes::Bytes;
 use seedbed_codec::ReadError;
@@ -7,37 +7,38 @@ pub(super) use seedbed_codec::{Reader, push_bytes, push_count};
 
 use super::ActorId;
 
-/// Why bytes are not a valid encoding.
+/// The reason why a byte sequence is not a valid encoding.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum DecodeError {
     /// The bytes end too early, or a count or length is corrupt.
     #[error("{needed} bytes are needed, but only {left} are left")]
     Truncated {
-        /// Bytes that the next field needs.
+        /// The number of bytes that the next field needs.
         needed: u64,
-        /// Bytes that are left.
+        /// The number of bytes that remain.
         left: u64,
     },
-    /// The encoding ends before the bytes do.
+    /// Extra bytes follow the end of the encoding.
     #[error("{0} bytes follow the end of the encoding")]
     TrailingBytes(u64),
-    /// Entries are sorted by actor, with one entry for each.
+    /// An actor's entry is duplicated or out of order.
     #[error("the entry of actor {0} is duplicated or out of order")]
     ActorOutOfOrder(ActorId),
-    /// Counters start at 1.
+    /// An actor's counter is zero, but counters start at 1.
     #[error("the counter of actor {0} is zero")]
     ZeroCounter(ActorId),
-    /// The counters of an actor's values descend from its own counter.
+    /// The counters of an actor's values are not in descending order, or are out of range for the
+    /// actor's own counter.
     #[error(
         "a value of actor {actor} has the counter {counter}, which is out of order or out of range"
     )]
     CounterOutOfOrder {
-        /// The actor.
+        /// The actor whose value is invalid.
         actor: ActorId,
         /// The counter of the value.
         counter: u64,
     },
-    /// Values that are not sorted by actor are sorted themselves, and each is stored once.
+    /// A list of values that must be sorted and unique has a duplicate or out-of-order value.
     #[error("a value is duplicated, outdated or out of order")]
     ValueOutOfOrder,
 }
@@ -76,7 +77,7 @@ impl<'a> ReadChecked<'a> for Reader<'a> {
     }
 }
 
-/// What [`push_sorted_values`] wrote.
+/// Reads the output of [`push_sorted_values`].
 pub(super) fn read_sorted_values(reader: &mut Reader<'_>) -> Result<Vec<Bytes>, DecodeError> {
     let count = reader.count(4)?;
     let mut values: Vec<Bytes> = Vec::with_capacity(count);
@@ -89,7 +90,7 @@ pub(super) fn read_sorted_values(reader: &mut Reader<'_>) -> Result<Vec<Bytes>, 
     Ok(values)
 }
 
-/// One of sorted values: bytes that are greater than the last ones.
+/// Reads the next value of a sorted list, which must be greater than `last`.
 pub(super) fn read_value_after<'a>(
     reader: &mut Reader<'a>,
     last: Option<&[u8]>,
@@ -101,7 +102,7 @@ pub(super) fn read_value_after<'a>(
     Ok(value)
 }
 
-/// Appends values that are sorted and unique: their count, then each with its length before it.
+/// Appends a sorted list of unique values as a count followed by each length-prefixed value.
 pub(super) fn push_sorted_values(values: &[Bytes], out: &mut Vec<u8>) {
     push_count(values.len(), out);
     for value in values {

@@ -1,4 +1,4 @@
-//! The causal graph of the versions of one key: which version replaced which.
+//! The causal graph of one key's versions, which shows which version replaced which.
 
 use std::collections::BTreeSet;
 use std::fmt;
@@ -7,12 +7,12 @@ use petgraph::Direction;
 use petgraph::algo::has_path_connecting;
 use petgraph::graph::{DiGraph, NodeIndex};
 
-/// Identifies a version in its [`HistoryGraph`].
+/// The identifier of a version in its [`HistoryGraph`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct VersionId(NodeIndex);
 
-/// The versions of one key. An edge leads from each version to those that replaced it: the writes
-/// of clients that had read it.
+/// A graph of the versions of one key. An edge leads from each version to the versions that
+/// replaced it, which were written by clients that had read it.
 ///
 /// ```text
 ///   milk ───► milk, flour ───┐
@@ -20,38 +20,38 @@ pub struct VersionId(NodeIndex);
 ///   eggs ────────────────────┘
 /// ```
 ///
-/// Versions without a path between them are concurrent. Those that nobody replaced are the current
-/// siblings.
+/// Versions with no path between them are concurrent. The versions that have not been replaced are
+/// the current siblings.
 #[derive(Clone, Debug, Default)]
 pub struct HistoryGraph {
     graph: DiGraph<String, ()>,
 }
 
 impl HistoryGraph {
-    /// Adds a version that replaced the versions `replaced`. They must be in the graph, so there
-    /// are never cycles.
+    /// Adds a version that replaced the versions in `replaced`. They must already be in the graph,
+    /// so the graph never has cycles.
     ///
     /// # Panics
-    /// If one of them is not in the graph.
+    /// Panics if a version in `replaced` is not in the graph.
     pub fn add(&mut self, label: impl Into<String>, replaced: &[VersionId]) -> VersionId {
         let version = self.graph.add_node(label.into());
         for old in replaced {
             assert!(old.0 < version, "{old:?} is not in the graph");
-            // Adds no second edge if a version is listed twice.
+            // `update_edge` avoids a duplicate edge if a version is listed twice.
             self.graph.update_edge(old.0, version, ());
         }
         VersionId(version)
     }
 
-    /// The label of a version.
+    /// Returns the label of a version.
     ///
     /// # Panics
-    /// If it is not in the graph.
+    /// Panics if `version` is not in the graph.
     pub fn label(&self, version: VersionId) -> &str {
         &self.graph[version.0]
     }
 
-    /// The versions that `version` replaced, in the order in which they were added.
+    /// Returns the versions that `version` replaced, in the order in which they were added.
     pub fn replaced(&self, version: VersionId) -> Vec<VersionId> {
         let replaced = self
             .graph
@@ -61,7 +61,7 @@ impl HistoryGraph {
         replaced
     }
 
-    /// The versions that replaced nothing: writes by clients that had read no version.
+    /// Returns the versions that replaced nothing, because their writers had not read any version.
     pub fn roots(&self) -> Vec<VersionId> {
         self.graph
             .externals(Direction::Incoming)
@@ -69,7 +69,7 @@ impl HistoryGraph {
             .collect()
     }
 
-    /// The versions that nobody replaced: the current siblings.
+    /// Returns the versions that have not been replaced, which are the current siblings.
     pub fn heads(&self) -> Vec<VersionId> {
         self.graph
             .externals(Direction::Outgoing)
@@ -77,15 +77,14 @@ impl HistoryGraph {
             .collect()
     }
 
-    /// Whether `descendant` replaced `ancestor`, directly or through versions between them. No
-    /// version is its own ancestor.
+    /// Returns whether `descendant` replaced `ancestor`, directly or indirectly. A version is not
+    /// its own ancestor.
     pub fn is_ancestor(&self, ancestor: VersionId, descendant: VersionId) -> bool {
         ancestor != descendant && has_path_connecting(&self.graph, ancestor.0, descendant.0, None)
     }
 
-    /// All versions, each after those that it replaced. Versions that could come next are sorted by
-    /// label, so the order does not depend on the order in which they were added, as long as labels
-    /// are unique.
+    /// Returns all versions, each after the versions that it replaced. Ties are broken by label, so
+    /// the result does not depend on insertion order as long as the labels are unique.
     pub fn topological_order(&self) -> Vec<VersionId> {
         let mut missing: Vec<usize> = self
             .graph
@@ -115,8 +114,8 @@ impl HistoryGraph {
     }
 }
 
-/// Prints a line for each version in [topological order](HistoryGraph::topological_order): its
-/// number, its label and the numbers of the versions that it replaced. A star marks the heads.
+/// Prints one line per version in [topological order](HistoryGraph::topological_order), with its
+/// number, its label and the numbers of the versions that it replaced. An asterisk marks the heads.
 ///
 /// ```text
 ///   1 eggs

@@ -1,13 +1,14 @@
-//! Versioning: which of two versions of a key is newer, and which were written concurrently.
+//! Versioning, which determines whether one version of a key is newer than another or concurrent
+//! with it.
 //!
-//! Without a single leader, each replica accepts writes that the others don't have yet. When
-//! replicas exchange data, they have to decide which version to keep. A version whose writer had
-//! read the other one replaces it. If neither writer had read the other's version, the writes are
-//! *concurrent*, and dropping either one loses a write.
+//! Without a single leader, each replica accepts writes that the others do not have yet. When
+//! replicas exchange data, they must decide which version to keep. A version replaces any version
+//! that its writer had read. If neither writer had read the other's version, the writes are
+//! *concurrent*, and dropping either version loses a write.
 //!
-//! Wall clocks can't tell the two cases apart. Counters that travel with the data can. Here Alice
-//! and Bob fill a shopping cart, and the replica gives each write a *dot*, the number of the write
-//! at this replica:
+//! Wall clocks cannot distinguish the two cases, but counters that travel with the data can. In
+//! this example, Alice and Bob fill a shopping cart. The replica gives each write a *dot*, which is
+//! the write's sequence number at that replica:
 //!
 //! ```text
 //!   Alice                      replica 1                             Bob
@@ -21,8 +22,8 @@
 //!     │  context {1:1}             │                                  │  knows, and not "eggs"
 //! ```
 //!
-//! The *context* is what a client has read: a version vector, which the client gets with each
-//! answer and sends back with its next write.
+//! The *context* is a version vector that describes what a client has read. The client receives it
+//! with each response and sends it back with its next write.
 //!
 //! # The clocks
 //!
@@ -35,12 +36,13 @@
 //! | [`VersionVector`] by replica | a number for each replica | before | concurrent, or before if one replica accepted both |
 //! | [`DottedVersions`] | a number for each replica and each value | before | concurrent |
 //!
-//! The first three give a total order, which is enough for *last write wins*: all replicas keep the
-//! same version, and concurrent writes are lost without notice. They can't detect a conflict,
-//! because concurrent events have ordered timestamps too.
+//! The first three clocks give a total order, which is enough for *last write wins*: all replicas
+//! keep the same version, and concurrent writes are silently lost. These clocks cannot detect a
+//! conflict, because they order concurrent events too.
 //!
-//! The others give a partial order and detect conflicts. Someone must then resolve them: the
-//! client, a rule such as [`DottedVersions::retain_latest`], or a data type that merges.
+//! The other clocks give a partial order and can detect conflicts. The conflicts must then be
+//! resolved by the client, by a rule such as [`DottedVersions::retain_latest`], or by a data type
+//! that merges.
 //!
 //! # What real systems use
 //!
@@ -55,17 +57,18 @@
 //!
 //! # Invariants
 //!
-//! - An actor never uses a counter twice. A replica that accepts writes must therefore have a dot
-//!   on disk before anybody learns of it. A replica that has lost its disk must come back as a new
-//!   actor: reusing its old counters would make other replicas drop its new writes as known and
-//!   replaced.
-//! - Merging is commutative, associative and idempotent. So replicas that exchange their
-//!   [`DottedVersions`] end up equal, with equal encodings and hashes, whatever the order of the
-//!   messages. Only [values without a dot](DottedVersions::put_anonymous) can depend on the order.
-//! - Decoding accepts exactly the bytes that encoding writes.
+//! - An actor never uses a counter twice. A replica that accepts writes must therefore make a dot
+//!   durable before any other node learns of it. A replica that has lost its disk must return as a
+//!   new actor. If it reused its old counters, other replicas would drop its new writes as already
+//!   known and replaced.
+//! - Merging is commutative, associative and idempotent. Replicas that exchange their
+//!   [`DottedVersions`] therefore converge, with equal encodings and hashes, regardless of the
+//!   order of the messages. Only [values without a dot](DottedVersions::put_anonymous) can depend
+//!   on the order.
+//! - Decoding accepts exactly the bytes that encoding produces.
 //!
-//! [`HistoryGraph`] records which version replaced which, for people to look at. No decision
-//! depends on it.
+//! [`HistoryGraph`] records which version replaced which. It is used only for display, and no
+//! decision depends on it.
 
 mod dotted;
 mod encoded;

@@ -1,61 +1,64 @@
-//! Pruning: bounds the length of version vectors by removing old entries, at the price of false
-//! siblings.
+//! Pruning, which bounds the length of version vectors by removing old entries, at the cost of
+//! false siblings.
 
 use seedbed_sim::{Span, WallTime};
 
 use super::{ActorId, DecodeError, VersionVector};
 
-/// When each actor last updated a key. It is stored beside the [`VersionVector`] of a key whose
-/// vector is pruned, and plays no part in comparisons.
+/// The time at which each actor last updated a key. It is stored alongside a [`VersionVector`] that
+/// is subject to pruning, and is not used in comparisons.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct UpdateTimes {
-    /// Like a version vector, it has a number for each actor, and the greater one wins: nanoseconds
-    /// instead of counters.
+    /// The times, stored in a version vector as nanoseconds instead of counters. A version vector
+    /// fits because it also holds one number per actor and keeps the greater number when merging.
     nanos: VersionVector,
 }
 
 impl UpdateTimes {
-    /// Notes an update by `actor`. An earlier time than the noted one changes nothing.
+    /// Records an update by `actor`. A time earlier than the recorded one is ignored.
     pub fn record(&mut self, actor: ActorId, time: WallTime) {
         let latest = time.max(self.get(actor));
         self.nanos.set(actor, latest.as_nanos());
     }
 
-    /// The last update by `actor`; zero if none is noted, which makes its entry the oldest.
+    /// Returns the time of the last update by `actor`. Returns zero if none is recorded, which
+    /// makes the actor's entry the oldest.
     pub fn get(&self, actor: ActorId) -> WallTime {
         WallTime::from_nanos(self.nanos.get(actor))
     }
 
-    /// Takes over the later time for each actor.
+    /// Merges in `other`, keeping the later time for each actor.
     pub fn merge(&mut self, other: &Self) {
         self.nanos.join(&other.nanos);
     }
 
-    /// Appends the encoding. It has the form of that of a version vector.
+    /// Appends the encoding, which has the same format as that of a version vector.
     pub fn encode(&self, out: &mut Vec<u8>) {
         self.nanos.encode(out);
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Decodes the output of [`encode`](Self::encode). `bytes` must contain exactly one encoding.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         VersionVector::decode(bytes).map(|nanos| Self { nanos })
     }
 }
 
-/// When to remove entries from a version vector: the rule of Riak, with its default values.
+/// The limits that determine when entries are removed from a version vector. The rule and its
+/// default values are Riak's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct PruneLimits {
-    /// A vector with at most this many entries is not pruned.
+    /// The size threshold for small vectors. A vector with at most this many entries is never
+    /// pruned.
     pub small_count: usize,
-    /// A vector with more entries than this is pruned even if they are not old.
+    /// The size threshold for big vectors. A vector with more than this many entries is pruned even
+    /// if the entries are not old.
     pub big_count: usize,
-    /// Entries that were updated more recently than this are never removed.
+    /// The age below which entries are never removed.
     pub young: Span,
-    /// Entries that were last updated longer ago than this are removed from vectors that are not
-    /// small.
+    /// The age above which entries are removed from any vector that is not small.
     pub old: Span,
 }
 
@@ -71,23 +74,22 @@ impl Default for PruneLimits {
 }
 
 impl VersionVector {
-    /// Removes entries, the one with the oldest update first, as long as the vector is too long by
-    /// `limits`. Returns the removed entries. Their times are removed from `times` too.
+    /// Removes entries, least recently updated first, for as long as the vector exceeds `limits`.
+    /// Returns the removed entries, and also removes their times from `times`.
     ///
-    /// A pruned vector has forgotten events, so comparisons with it can be wrong:
+    /// A pruned vector omits some events, so comparisons with it can be wrong:
     ///
-    /// - A vector that still has the entry seems to contain something new. A version that was
-    ///   replaced then looks concurrent to the one that replaced it, and both stay: *false
-    ///   siblings*.
-    /// - If the entry was all that made two versions concurrent, and is removed from both, one of
-    ///   them seems to be outdated, and is lost. So replicas should exchange their writes before
-    ///   entries get [`old`](PruneLimits::old).
+    /// - A vector that still has the entry appears to contain new events. A replaced version then
+    ///   appears concurrent with its replacement, and both are kept as *false siblings*.
+    /// - If the entry was the only reason that two versions were concurrent, and it is removed from
+    ///   both, one version appears outdated and is lost. Replicas should therefore exchange their
+    ///   writes before entries become [`old`](PruneLimits::old).
     pub fn prune(&mut self, times: &mut UpdateTimes, now: WallTime, limits: &PruneLimits) -> Self {
         let mut oldest_first: Vec<(WallTime, ActorId)> = self
             .iter()
             .map(|(actor, _)| (times.get(actor), actor))
             .collect();
-        // With the actor as the second key, all replicas remove the same entries.
+        // Breaking ties by actor makes all replicas remove the same entries.
         oldest_first.sort_unstable();
         let mut removed = Self::default();
         for (updated, actor) in oldest_first {

@@ -1,5 +1,5 @@
-//! Siblings tracked by plain version vectors, as systems did before dotted ones. Both designs fail
-//! in a known way.
+//! Two designs that track siblings with plain version vectors, as systems did before dotted version
+//! vectors were introduced. Both designs have known flaws.
 
 use bytes::Bytes;
 
@@ -8,21 +8,21 @@ use super::encoding::{
 };
 use super::{ActorId, Causality, VersionVector};
 
-/// The current values of one key, each with a version vector of its own: the design of Dynamo.
+/// The current values of one key, each with its own version vector, as in Dynamo.
 ///
-/// What the vectors can tell depends on who the actors are:
+/// The accuracy of the vectors depends on the choice of actors:
 ///
-/// - *Clients.* The vectors are exact, as long as the context of each write contains the earlier
-///   writes of the same client. But they have an entry for each client that ever wrote the key.
-///   Removing old entries ([`VersionVector::prune`]) makes false siblings.
-/// - *Replicas.* The vectors stay short, but one entry stands for all clients of the replica. A
-///   write that a replica accepts always gets a greater vector than the earlier writes there. So it
+/// - *Clients.* The vectors are exact, provided that the context of each write includes the same
+///   client's earlier writes. However, they have an entry for every client that has ever written
+///   the key, and removing old entries ([`VersionVector::prune`]) creates false siblings.
+/// - *Replicas.* The vectors stay short, but one entry represents all of a replica's clients. A
+///   write always gets a greater vector than the earlier writes on the same replica. It therefore
 ///   overwrites them, even those that its client had not read.
 ///
 /// [`DottedVersions`](super::DottedVersions) has neither problem.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct VectorVersions<V> {
-    /// Sorted by value and then by vector. No vector dominates another.
+    /// The versions, sorted by value and then by vector. No vector dominates another.
     versions: Vec<(VersionVector, V)>,
 }
 
@@ -35,7 +35,8 @@ impl<V> Default for VectorVersions<V> {
 }
 
 impl<V: Clone + Ord> VectorVersions<V> {
-    /// What a client that has read these values sends with its next write: the join of all vectors.
+    /// Returns the context that a client sends with its next write after reading these values. This
+    /// is the join of all the vectors.
     pub fn context(&self) -> VersionVector {
         let mut context = VersionVector::default();
         for (vector, _) in &self.versions {
@@ -44,8 +45,8 @@ impl<V: Clone + Ord> VectorVersions<V> {
         context
     }
 
-    /// Stores a write by `actor` with this `context`. Its vector is the context with the next event
-    /// of the actor, and values with smaller vectors are replaced.
+    /// Stores a write by `actor` with the given `context`. The write's vector is the context plus
+    /// the actor's next event. The write replaces any values with smaller vectors.
     pub fn put(&mut self, context: &VersionVector, value: V, actor: ActorId) {
         let mut vector = context.clone();
         let known = self.context().get(actor).max(context.get(actor));
@@ -54,29 +55,29 @@ impl<V: Clone + Ord> VectorVersions<V> {
         self.insert(vector, value);
     }
 
-    /// Merges the values of another replica. Values whose vector is smaller than that of another
-    /// one are dropped.
+    /// Merges in the values of another replica. A value is dropped if its vector is smaller than
+    /// another value's.
     ///
-    /// Two different values with equal vectors count as the same version, and the greater value
-    /// stays. That happens if an actor uses a counter twice, such as a client that writes to two
-    /// replicas and has not read its own first write.
+    /// Two different values with equal vectors count as the same version, and the greater value is
+    /// kept. This happens if an actor reuses a counter, for example when a client writes to two
+    /// replicas without having read its own first write.
     pub fn merge(&mut self, other: &Self) {
         for (vector, value) in &other.versions {
             self.insert(vector.clone(), value.clone());
         }
     }
 
-    /// The values, sorted.
+    /// Returns the values, sorted.
     pub fn values(&self) -> Vec<&V> {
         self.versions.iter().map(|(_, value)| value).collect()
     }
 
-    /// The number of values. More than one is a conflict.
+    /// Returns the number of values. More than one indicates a conflict.
     pub fn sibling_count(&self) -> usize {
         self.versions.len()
     }
 
-    /// Whether it holds no value.
+    /// Returns whether there are no values.
     pub fn is_empty(&self) -> bool {
         self.versions.is_empty()
     }
@@ -105,8 +106,8 @@ impl<V: Clone + Ord> VectorVersions<V> {
 }
 
 impl VectorVersions<Bytes> {
-    /// Appends the encoding: the number of values (u32), then the [vector](VersionVector::encode),
-    /// the length (u32) and the bytes of each.
+    /// Appends the encoding, which is the number of values (u32) followed by each value's
+    /// [vector](VersionVector::encode), length (u32) and bytes.
     pub fn encode(&self, out: &mut Vec<u8>) {
         push_count(self.versions.len(), out);
         for (vector, value) in &self.versions {
@@ -115,10 +116,10 @@ impl VectorVersions<Bytes> {
         }
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Decodes the output of [`encode`](Self::encode). `bytes` must contain exactly one encoding.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let count = reader.count(4 + 4)?;
@@ -127,7 +128,8 @@ impl VectorVersions<Bytes> {
             let vector = VersionVector::read(&mut reader)?;
             let value = Bytes::copy_from_slice(reader.bytes()?);
             merged.insert(vector.clone(), value.clone());
-            // Otherwise the value or an earlier one is outdated, or they are not sorted.
+            // The new value must end up last and replace nothing. Otherwise, the input is unsorted
+            // or contains an outdated value.
             let is_last = merged.versions.last() == Some(&(vector, value));
             if merged.versions.len() != index + 1 || !is_last {
                 return Err(DecodeError::ValueOutOfOrder);
@@ -138,17 +140,17 @@ impl VectorVersions<Bytes> {
     }
 }
 
-/// The current values of one key with one version vector for all of them, whose actors are
-/// replicas: the design of Riak from 1.0 until it got dotted version vectors.
+/// The current values of one key, with a single shared version vector whose actors are replicas.
+/// Riak used this design from version 1.0 until it adopted dotted version vectors.
 ///
-/// No concurrent write is lost. But the vector does not tell which write created which value, so a
-/// write replaces either all values or none. A client that has read some of the values, and not the
-/// latest, can't replace those: they stay as false siblings of its own write. If two clients keep
-/// writing like that, siblings pile up without bound (*sibling explosion*).
+/// No concurrent write is lost. However, the vector does not record which write created which
+/// value, so a write replaces either all values or none. A client that has read some values but not
+/// the latest cannot replace any of them, and they remain as false siblings of its write. If two
+/// clients keep writing in this way, siblings accumulate without bound (*sibling explosion*).
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct SharedVectorVersions<V> {
     vector: VersionVector,
-    /// Sorted, without duplicates.
+    /// The values, sorted and without duplicates.
     values: Vec<V>,
 }
 
@@ -162,14 +164,13 @@ impl<V> Default for SharedVectorVersions<V> {
 }
 
 impl<V: Clone + Ord> SharedVectorVersions<V> {
-    /// What a client that has read these values sends with its next write.
+    /// Returns the context that a client sends with its next write after reading these values.
     pub fn context(&self) -> VersionVector {
         self.vector.clone()
     }
 
-    /// Stores a write that the replica `actor` accepts from a client with this `context`. It
-    /// replaces all values if the context contains the whole history of the key, and otherwise
-    /// none.
+    /// Stores a write that the replica `actor` accepts from a client with the given `context`. The
+    /// write replaces all values if the context covers the key's whole history, and none otherwise.
     pub fn put(&mut self, context: &VersionVector, value: V, actor: ActorId) {
         if context.dominates(&self.vector) {
             self.values.clear();
@@ -179,8 +180,8 @@ impl<V: Clone + Ord> SharedVectorVersions<V> {
         self.add(value);
     }
 
-    /// Merges the values of another replica: those of the newer vector, or all of them if the
-    /// vectors are concurrent.
+    /// Merges in the values of another replica. The values with the newer vector are kept, or all
+    /// values if the vectors are concurrent.
     pub fn merge(&mut self, other: &Self) {
         match self.vector.compare(&other.vector) {
             Causality::After => {}
@@ -194,17 +195,18 @@ impl<V: Clone + Ord> SharedVectorVersions<V> {
         }
     }
 
-    /// The values, sorted.
+    /// Returns the values, sorted.
     pub fn values(&self) -> Vec<&V> {
         self.values.iter().collect()
     }
 
-    /// The number of values. More than one is a conflict, or looks like one.
+    /// Returns the number of values. More than one value indicates a conflict, which may be real or
+    /// only apparent.
     pub fn sibling_count(&self) -> usize {
         self.values.len()
     }
 
-    /// Whether it holds no value.
+    /// Returns whether there are no values.
     pub fn is_empty(&self) -> bool {
         self.values.is_empty()
     }
@@ -217,17 +219,17 @@ impl<V: Clone + Ord> SharedVectorVersions<V> {
 }
 
 impl SharedVectorVersions<Bytes> {
-    /// Appends the encoding: the [vector](VersionVector::encode), the number of values (u32), then
-    /// the length (u32) and the bytes of each.
+    /// Appends the encoding, which is the [vector](VersionVector::encode) and the number of values
+    /// (u32), followed by each value's length (u32) and bytes.
     pub fn encode(&self, out: &mut Vec<u8>) {
         self.vector.encode(out);
         push_sorted_values(&self.values, out);
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Decodes the output of [`encode`](Self::encode). `bytes` must contain exactly one encoding.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let vector = VersionVector::read(&mut reader)?;

@@ -1,4 +1,4 @@
-//! Version vectors: for each actor, the number of its events that are known.
+//! Version vectors, which record how many events are known from each actor.
 
 use std::cmp::Ordering;
 use std::fmt;
@@ -6,7 +6,8 @@ use std::fmt;
 use super::Dot;
 use super::encoding::{DecodeError, Reader, push_count};
 
-/// Identifies an actor: a replica, or a client where clients have entries of their own.
+/// The identifier of an actor. An actor is a replica, or a client in designs where clients have
+/// their own entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ActorId(pub u32);
 
@@ -16,34 +17,35 @@ impl fmt::Display for ActorId {
     }
 }
 
-/// How one causal history relates to another.
+/// The relationship between two causal histories.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Causality {
-    /// Both contain the same events.
+    /// Both histories contain the same events.
     Equal,
-    /// The other one contains all events of this one, and more.
+    /// This history is a strict subset of the other.
     Before,
-    /// This one contains all events of the other one, and more.
+    /// This history is a strict superset of the other.
     After,
-    /// Each contains an event that the other one lacks.
+    /// Each history contains an event that the other lacks.
     Concurrent,
 }
 
-/// A set of events that contains, with each event, all earlier events of the same actor. One
-/// counter for each actor is enough to describe it.
+/// A set of events, represented by one counter per actor. A counter is sufficient because a set
+/// that contains an event also contains all earlier events of the same actor.
 ///
 /// Vectors are partially ordered by inclusion, and [`join`](Self::join) is the least upper bound.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct VersionVector {
-    /// Sorted by actor. No counter is zero, so equal histories are equal vectors.
+    /// The entries, sorted by actor. No counter is zero, so equal histories have equal
+    /// representations.
     entries: Vec<(ActorId, u64)>,
 }
 
-/// Bytes of an entry in the encoding.
+/// The encoded size of an entry, in bytes.
 const ENTRY_BYTES: usize = 4 + 8;
 
 impl VersionVector {
-    /// The counter of `actor`; zero if none of its events is known.
+    /// Returns the counter of `actor`, or zero if none of its events is known.
     pub fn get(&self, actor: ActorId) -> u64 {
         self.position(actor).map_or(0, |at| self.entries[at].1)
     }
@@ -51,7 +53,7 @@ impl VersionVector {
     /// Adds the next event of `actor`, and returns its counter.
     ///
     /// # Panics
-    /// If the counter is `u64::MAX`.
+    /// Panics if the counter is `u64::MAX`.
     pub fn increment(&mut self, actor: ActorId) -> u64 {
         let next = self.get(actor).checked_add(1);
         let next = next.expect("an actor has fewer than 2⁶⁴ events");
@@ -59,7 +61,7 @@ impl VersionVector {
         next
     }
 
-    /// Replaces the counter of `actor`. Zero removes its entry.
+    /// Sets the counter of `actor`. Setting it to zero removes the entry.
     pub fn set(&mut self, actor: ActorId, counter: u64) {
         match (self.position(actor), counter) {
             (Ok(at), 0) => {
@@ -71,7 +73,7 @@ impl VersionVector {
         }
     }
 
-    /// Adds all events of `other`: the result is the least vector that dominates both.
+    /// Adds all events of `other`. The result is the least vector that dominates both.
     pub fn join(&mut self, other: &Self) {
         for (actor, counter) in other.iter() {
             if counter > self.get(actor) {
@@ -80,44 +82,44 @@ impl VersionVector {
         }
     }
 
-    /// How this history relates to `other`: [`Before`](Causality::Before) means that `other` is
+    /// Compares this history with `other`. [`Before`](Causality::Before) means that `other` is
     /// newer.
     pub fn compare(&self, other: &Self) -> Causality {
         compare(self.iter(), other.iter())
     }
 
-    /// Whether this vector contains all events of `other`. A vector dominates itself.
+    /// Returns whether this vector contains all events of `other`. A vector dominates itself.
     pub fn dominates(&self, other: &Self) -> bool {
         matches!(self.compare(other), Causality::Equal | Causality::After)
     }
 
-    /// Whether this vector contains the event `dot`.
+    /// Returns whether this vector contains the event `dot`.
     pub fn contains(&self, dot: Dot) -> bool {
         self.get(dot.actor) >= dot.counter
     }
 
-    /// Whether it contains no event.
+    /// Returns whether the vector contains no events.
     pub fn is_empty(&self) -> bool {
         self.entries.is_empty()
     }
 
-    /// The number of actors with an entry.
+    /// Returns the number of actors that have an entry.
     pub fn len(&self) -> usize {
         self.entries.len()
     }
 
-    /// The actors and their counters, sorted by actor. No counter is zero.
+    /// Iterates over the actors and their counters, sorted by actor. No counter is zero.
     pub fn iter(&self) -> impl Iterator<Item = (ActorId, u64)> + '_ {
         self.entries.iter().copied()
     }
 
-    /// The length of the encoding.
+    /// Returns the length of the encoding, in bytes.
     pub fn size_bytes(&self) -> usize {
         4 + self.entries.len() * ENTRY_BYTES
     }
 
-    /// Appends the encoding: the number of entries (u32), then the actor (u32) and counter (u64) of
-    /// each. Integers are little-endian.
+    /// Appends the encoding, which is the number of entries (u32) followed by each entry's actor
+    /// (u32) and counter (u64). Integers are little-endian.
     pub fn encode(&self, out: &mut Vec<u8>) {
         push_count(self.entries.len(), out);
         for (actor, counter) in self.iter() {
@@ -126,10 +128,10 @@ impl VersionVector {
         }
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Decodes the output of [`encode`](Self::encode). `bytes` must contain exactly one encoding.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let vector = Self::read(&mut reader)?;
@@ -137,7 +139,7 @@ impl VersionVector {
         Ok(vector)
     }
 
-    /// Reads an encoding that other fields may follow.
+    /// Reads an encoded vector that may be followed by other fields.
     pub(super) fn read(reader: &mut Reader<'_>) -> Result<Self, DecodeError> {
         let count = reader.count(ENTRY_BYTES)?;
         let mut entries: Vec<(ActorId, u64)> = Vec::with_capacity(count);
@@ -154,21 +156,21 @@ impl VersionVector {
         Ok(Self { entries })
     }
 
-    /// A vector of entries that are sorted by actor and have no counter of zero.
+    /// Creates a vector from entries that are sorted by actor and have non-zero counters.
     pub(super) fn from_sorted(entries: impl Iterator<Item = (ActorId, u64)>) -> Self {
         Self {
             entries: entries.collect(),
         }
     }
 
-    /// The index of the entry of `actor`, or the index at which to insert it.
+    /// Returns the index of the entry for `actor`, or the index at which to insert it.
     fn position(&self, actor: ActorId) -> Result<usize, usize> {
         self.entries
             .binary_search_by_key(&actor, |(actor, _)| *actor)
     }
 }
 
-/// The least vector that contains all these events. The pairs can come in any order.
+/// Builds the least vector that contains all the given events. The pairs may be in any order.
 impl FromIterator<(ActorId, u64)> for VersionVector {
     fn from_iter<I: IntoIterator<Item = (ActorId, u64)>>(pairs: I) -> Self {
         let mut vector = Self::default();
@@ -179,7 +181,7 @@ impl FromIterator<(ActorId, u64)> for VersionVector {
     }
 }
 
-/// Prints as `{1:3, 2:1}`: three events of actor 1, and one of actor 2.
+/// Formats the vector as `{1:3, 2:1}`, meaning three events of actor 1 and one of actor 2.
 impl fmt::Display for VersionVector {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("{")?;
@@ -205,7 +207,7 @@ pub(super) fn compare(
             (None, Some(_)) => Ordering::Greater,
             (None, None) => break,
         };
-        // An actor without an entry has the counter 0.
+        // An actor without an entry has a counter of 0.
         let left_counter = left.next_if(|_| order.is_le()).map_or(0, |entry| entry.1);
         let right_counter = right.next_if(|_| order.is_ge()).map_or(0, |entry| entry.1);
         left_has_more |= left_counter > right_counter;

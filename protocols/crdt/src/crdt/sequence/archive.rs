@@ -9,9 +9,10 @@
 //! inserted text                    packed
 //! ```
 //!
-//! All numbers are variable-length integers, 7 bits a byte. A run is a byte with its kind, whether
-//! it has parents and its length, then its position relative to where the run before it ended. One
-//! that has parents has them and its timestamp behind it.
+//! All numbers are variable-length integers with 7 bits per byte. A run starts with a byte that
+//! holds its kind, a flag for whether it has parents, and its length. Its position follows,
+//! relative to the end of the previous run. A run with parents ends with those parents and its
+//! timestamp.
 
 use lz4_flex::block::{compress, decompress};
 
@@ -24,16 +25,17 @@ use super::run::{Change, Run, RunKind};
 use super::text::Text;
 use crate::versioning::{Dot, VersionVector};
 
-/// In the first byte of a run, above two bits for its kind.
+/// The flag in a run's first byte that indicates parents. The two bits below it hold the run's
+/// kind.
 const HAS_PARENTS: u8 = 1 << 2;
 const LENGTH_SHIFT: u32 = 3;
 
-/// Lengths from here on have an integer of their own.
+/// The greatest run length that fits in a run's first byte. Longer runs need a separate integer.
 const LONG: u32 = (1 << (8 - LENGTH_SHIFT)) - 1;
 
 impl Document {
-    /// Appends the encoding: the history, from which the text follows. Texts are packed as LZ4
-    /// blocks. Documents that are equal have equal encodings.
+    /// Appends the document's encoding, which consists of the history from which the text is
+    /// derived. Text is compressed into LZ4 blocks. Equal documents have equal encodings.
     pub fn encode(&self, out: &mut Vec<u8>) {
         let changes = self.history.changes_by_actor(&self.history.base.version);
         self.encode_base(out);
@@ -42,10 +44,12 @@ impl Document {
         push_packed(&inserted, out);
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Decodes the output of [`encode`](Self::encode). `bytes` must contain the encoding and
+    /// nothing else.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes, but for texts that are packed in another way.
+    /// Returns an error if `encode` could not have produced these bytes. Text that is merely
+    /// compressed differently is accepted.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let mut document = decode_base(&mut reader)?;
@@ -117,8 +121,8 @@ fn decode_base(reader: &mut Reader<'_>) -> Result<Document, DecodeError> {
         last = Some(actor);
         version.set(actor, counter);
     }
-    // The latest event of a version is the last one of its actor, and its timestamp is at least the
-    // number of events of each actor.
+    // The latest event in a version must be the last event of its actor, and its timestamp must not
+    // be less than any actor's event count.
     let is_ahead = |(_, counter)| counter > u64::from(lamport);
     if version.get(head.actor) != head.counter || version.iter().any(is_ahead) {
         return Err(DecodeError::OutOfRange(head.counter));
@@ -146,11 +150,11 @@ fn encode_changes(changes: &[Change<'_>], base_lamport: u32, out: &mut Vec<u8>) 
     }
 }
 
-/// What the fields of a run are relative to.
+/// The reference values against which a run's fields are encoded.
 struct Previous {
-    /// Where the run before ended.
+    /// The position at which the previous run ended.
     cursor: u32,
-    /// The timestamp that a run without parents has.
+    /// The implied timestamp of a run without parents.
     lamport: u32,
 }
 
@@ -202,7 +206,7 @@ fn encode_run(change: &Change<'_>, previous: &Previous, out: &mut Vec<u8>) {
     }
 }
 
-/// A run before its text is known.
+/// A decoded run whose text has not been read yet.
 struct DecodedRun {
     first: Dot,
     lamport: u32,
@@ -289,7 +293,7 @@ impl DecodedRun {
     }
 }
 
-/// The runs with their texts, which must be exactly `inserted`.
+/// Pairs the runs with their texts, which must add up to exactly `inserted`.
 fn changes<'a>(runs: &'a [DecodedRun], inserted: &'a str) -> Result<Vec<Change<'a>>, DecodeError> {
     let mut rest = inserted;
     let is_ascii = inserted.is_ascii();
@@ -315,7 +319,7 @@ fn changes<'a>(runs: &'a [DecodedRun], inserted: &'a str) -> Result<Vec<Change<'
     Ok(changes)
 }
 
-/// Appends the length of a text and its LZ4 block.
+/// Appends the length of `text`, followed by the text compressed as an LZ4 block.
 fn push_packed(text: &str, out: &mut Vec<u8>) {
     varint::push(text.len() as u64, out);
     push_bytes(&compress(text.as_bytes()), out);
@@ -324,7 +328,7 @@ fn push_packed(text: &str, out: &mut Vec<u8>) {
 fn read_packed(reader: &mut Reader<'_>) -> Result<String, DecodeError> {
     let length = reader.varint()?;
     let block = reader.bytes()?;
-    // A byte of a block stands for at most 255 bytes.
+    // Each byte of an LZ4 block expands to at most 255 bytes.
     if length > block.len() as u64 * 255 {
         return Err(DecodeError::InvalidPacking);
     }

@@ -1,24 +1,26 @@
-//! Chains: all events of one actor, in their order.
+//! Chains, each of which holds one actor's events in order.
 
 use std::sync::Arc;
 
 use super::run::{Change, Run, RunKind};
 use crate::versioning::{ActorId, Dot};
 
-/// Runs in a chunk. A fork that goes on copies the last chunk of a chain.
+/// The maximum number of runs in a chunk. A forked document copies a chain's last chunk when it
+/// appends to that chain.
 const CHUNK_RUNS_MAX: usize = 128;
 
-/// Bytes of text after which a chunk takes no more characters.
+/// The text size, in bytes, at which a chunk stops accepting characters.
 const CHUNK_TEXT_BYTES: usize = 4096;
 
-/// The events of one actor, which know all earlier ones of the same actor.
+/// The events of one actor. Each event depends on all of that actor's earlier events.
 ///
-/// Which runs and chunks they form depends on the events alone, and not on how they arrived: an
-/// event joins the run before it whenever it can. So equal histories are equal in memory.
+/// The division into runs and chunks depends only on the events, not on how they arrived, because
+/// an event joins the preceding run whenever possible. Equal histories therefore have the same
+/// representation in memory.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Chain {
     pub(super) actor: ActorId,
-    /// The number of events before the first that is stored.
+    /// The number of events that precede the first stored event.
     offset: u64,
     /// The counter of the last event.
     counter: u64,
@@ -31,9 +33,9 @@ pub(super) struct Chain {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 struct Chunk {
     runs: Vec<StoredRun>,
-    /// What the runs have inserted, one after the other.
+    /// The concatenated text that the runs inserted.
     text: String,
-    /// The parents of the runs that have some, by the counter of the first event.
+    /// The parents of each run that has any, keyed by the counter of the run's first event.
     parents: Vec<(u32, Arc<[Dot]>)>,
 }
 
@@ -44,12 +46,12 @@ struct StoredRun {
     counter: u32,
     /// The timestamp of the first event.
     lamport: u32,
-    /// Where the inserted text starts in that of the chunk.
+    /// The offset of the run's inserted text within the chunk's text.
     text_start: u32,
 }
 
 impl Chain {
-    /// The chain of an actor of whose events the first `offset` are not stored.
+    /// Creates a chain for `actor`, whose first `offset` events are not stored.
     pub(super) fn new(actor: ActorId, offset: u64) -> Self {
         Self {
             actor,
@@ -61,12 +63,12 @@ impl Chain {
         }
     }
 
-    /// The counter of the last event.
+    /// Returns the counter of the last event.
     pub(super) fn counter(&self) -> u64 {
         self.counter
     }
 
-    /// The timestamp of an event that is stored.
+    /// Returns the timestamp of a stored event.
     pub(super) fn lamport(&self, counter: u64) -> u32 {
         if counter == self.counter {
             return self.lamport;
@@ -76,7 +78,7 @@ impl Chain {
         stored.lamport + (counter - u64::from(stored.counter)) as u32
     }
 
-    /// Appends the next events.
+    /// Appends the events of `change` to the chain.
     pub(super) fn push(&mut self, change: &Change<'_>) {
         self.counter += u64::from(change.run.length);
         self.lamport = change.lamport + change.run.length - 1;
@@ -88,7 +90,8 @@ impl Chain {
         }
     }
 
-    /// Appends the next events to the last run, if they are part of it and have room.
+    /// Appends `run` to the last run if it continues that run and fits in the chunk. Returns
+    /// whether it was appended.
     pub(super) fn extend_last_run(&mut self, run: Run, text: &str) -> bool {
         let chunk = &mut self.last;
         let Some(last) = chunk.runs.last_mut() else {
@@ -106,7 +109,8 @@ impl Chain {
         }
     }
 
-    /// Appends the first of these events and those that go with it. Returns their number.
+    /// Appends the first event of `change` and as many following events as can be stored with it.
+    /// Returns the number of events appended.
     fn push_first(&mut self, change: &Change<'_>) -> u32 {
         if self.last.is_full(change) {
             let mut full = std::mem::take(&mut self.last);
@@ -116,13 +120,13 @@ impl Chain {
         self.last.push(change)
     }
 
-    /// The change that contains this event, from its first event on.
+    /// Returns the whole change that contains the event with this counter.
     pub(super) fn change_at(&self, counter: u64) -> Change<'_> {
         let (chunk, index) = self.position(counter);
         self.change(chunk, index)
     }
 
-    /// The events after the one with this counter.
+    /// Returns the changes that follow the event with this counter.
     pub(super) fn changes_since(&self, counter: u64) -> impl Iterator<Item = Change<'_>> {
         let next = counter.max(self.offset) + 1;
         let (first_chunk, first_index) = if next > self.counter() {
@@ -143,7 +147,7 @@ impl Chain {
         self.full.get(index).map_or(&self.last, |chunk| chunk)
     }
 
-    /// The indexes of the chunk and the run that contain an event.
+    /// Returns the indexes of the chunk and the run that contain the event with this counter.
     fn position(&self, counter: u64) -> (usize, usize) {
         assert!(
             (self.offset + 1..=self.counter()).contains(&counter),
@@ -194,25 +198,26 @@ impl Chunk {
         found.map_or(&[], |index| &self.parents[index].1)
     }
 
-    /// Whether not even the first of these events has room.
+    /// Returns whether the chunk has no room even for the first event of `change`.
     fn is_full(&self, change: &Change<'_>) -> bool {
         let has_text = change.run.kind == RunKind::Insert && self.text.len() >= CHUNK_TEXT_BYTES;
         has_text || (self.runs.len() == CHUNK_RUNS_MAX && self.joined_to_last(change).is_none())
     }
 
-    /// The last run with as many of these events as can join it, and their number.
+    /// Extends a copy of the last run with as many events of `change` as possible. Returns the
+    /// extended run and the number of events added.
     fn joined_to_last(&self, change: &Change<'_>) -> Option<(Run, u32)> {
         if !change.parents.is_empty() {
             return None;
         }
         let last = self.last_run()?.run;
         let whole = last.join(change.run).map(|run| (run, change.run.length));
-        // A deletion in one direction can start where one in the other direction ends.
+        // A deletion can start where a deletion in the opposite direction ends.
         whole.or_else(|| Some((last.join(change.run.first(1))?, 1)))
     }
 
-    /// Appends as many of the events as the chunk has room for, or as form one run. Returns their
-    /// number, which is at least one.
+    /// Appends as many events of `change` as fit in the chunk and form a single run. Returns the
+    /// number appended, which is at least one.
     fn push(&mut self, change: &Change<'_>) -> u32 {
         let room = CHUNK_TEXT_BYTES.saturating_sub(self.text.len());
         if change.text.len() > room {

@@ -10,61 +10,65 @@ use super::run::{Change, Run, RunKind, character_count};
 use super::text::Text;
 use crate::versioning::{ActorId, Dot, VersionVector};
 
-/// Where a character goes if others are inserted concurrently at the same place. All replicas of a
+/// The rule that orders characters inserted concurrently at the same position. All replicas of a
 /// document must use the same rule.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum InsertionOrder {
-    /// The replicated growable array of Roh et al. (2011): the newest character comes first. Texts
-    /// that two people write from back to front are interleaved.
+    /// The replicated growable array of Roh et al. (2011), in which the newest character comes
+    /// first. Text that two people type from back to front is interleaved.
     Rga,
-    /// Fugue, by Weidner and Kleppmann (2023): what one person writes in one go stays together.
+    /// Fugue, by Weidner and Kleppmann (2023), which keeps each person's consecutive insertions
+    /// together.
     Fugue,
 }
 
-/// Why an edit is not possible.
+/// The reason why an edit cannot be applied.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash, thiserror::Error)]
 pub enum SequenceError {
-    /// The text that the edit refers to is shorter.
+    /// The edit refers to a position beyond the end of the text.
     #[error("the edit needs a text of at least {needed} characters, but there are {length}")]
     OutOfRange {
-        /// The length that would do.
+        /// The minimum text length that the edit requires.
         needed: u64,
         /// The length of the text.
         length: u64,
     },
-    /// The author of the operation knew an event that this replica has yet to learn of. Apply that
-    /// one first.
+    /// The operation depends on an event that this replica has not received yet. Apply that event
+    /// first.
     #[error("event {0} must be applied first")]
     Missing(Dot),
-    /// The author of the operation didn't know events that have been collected because all replicas
-    /// were said to know them.
+    /// The operation's author had not seen some of the collected events, even though all replicas
+    /// were reported to have seen those events.
     #[error("the operation is concurrent with events that have been collected")]
     Collected,
 }
 
-/// A text and the history of its edits. Positions count characters: Unicode scalar values.
+/// A text and the history of its edits. Positions are counted in characters (Unicode scalar
+/// values).
 ///
-/// Two documents are equal if they know the same events and have collected the same.
+/// Two documents are equal if they know the same events and have collected the same events.
 #[derive(Clone, Debug)]
 pub struct Document {
     pub(super) order: InsertionOrder,
     pub(super) history: History,
     text: Text,
-    /// The text of the version up to which events have been collected.
+    /// The text as of the base version, up to which events have been collected.
     pub(super) base_text: Text,
-    /// What the latest concurrent edits were merged with, since the next ones often need the same.
+    /// The merge state used for the latest concurrent edits, cached because later edits can often
+    /// reuse it.
     merge: Option<Arc<Merge>>,
-    /// Whether `merge` lacks events of the history.
+    /// Whether the history contains events that `merge` has not replayed.
     is_merge_behind: bool,
 }
 
 impl Document {
-    /// An empty document.
+    /// Creates an empty document.
     pub fn new(order: InsertionOrder) -> Self {
         Self::with_history(order, History::default(), Text::default())
     }
 
-    /// A document with the text at the base of a history that has no events after it.
+    /// Creates a document from a history that has no events after its base version. `text` is the
+    /// text at that version.
     pub(super) fn with_history(order: InsertionOrder, history: History, text: Text) -> Self {
         Self {
             order,
@@ -76,31 +80,32 @@ impl Document {
         }
     }
 
-    /// The number of characters.
+    /// Returns the number of characters.
     pub fn len(&self) -> usize {
         self.text.len()
     }
 
-    /// Whether the text is empty.
+    /// Returns whether the text is empty.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The text.
+    /// Returns the current text.
     pub fn text(&self) -> String {
         self.text.to_text()
     }
 
-    /// The events that this replica knows.
+    /// Returns the version vector of the events that this replica knows.
     pub fn version(&self) -> VersionVector {
         self.history.version()
     }
 
-    /// Deletes `deleted` characters at `position`, and inserts `inserted` there. Returns the
-    /// operation that makes the same edit at other replicas. `actor` must be this replica's own.
+    /// Deletes `deleted` characters at `position` and inserts `inserted` there. Returns the
+    /// operation that makes the same edit at other replicas. `actor` must be this replica's own
+    /// actor.
     ///
     /// # Errors
-    /// If the text has no such characters.
+    /// Returns an error if the edited range extends beyond the end of the text.
     pub fn edit(
         &mut self,
         actor: ActorId,
@@ -132,25 +137,25 @@ impl Document {
         })
     }
 
-    /// Applies an operation of another replica. One that is known changes nothing.
+    /// Applies an operation from another replica. An operation that is already known has no effect.
     ///
     /// # Errors
-    /// If the operation depends on one that has yet to come, or on a text that never was. The
-    /// document is unchanged then.
+    /// Returns an error if the operation depends on an operation that has not arrived yet, or on a
+    /// text that never existed. The document is then left unchanged.
     pub fn apply(&mut self, operation: &Operation) -> Result<(), SequenceError> {
         operation
             .changes()
             .try_for_each(|change| self.apply_change(change))
     }
 
-    /// Learns all that another replica knows.
+    /// Merges all events of another replica's document into this document.
     ///
     /// # Errors
-    /// If the other one has collected events that this one lacks, while this one knows events that
-    /// the other one lacks.
+    /// Returns an error if `other` has collected events that this document lacks, and this document
+    /// also has events that `other` lacks.
     ///
     /// # Panics
-    /// If the documents have different insertion orders.
+    /// Panics if the documents have different insertion orders.
     pub fn merge(&mut self, other: &Self) -> Result<(), SequenceError> {
         assert_eq!(self.order, other.order, "replicas must use the same order");
         let version = self.version();
@@ -164,11 +169,12 @@ impl Document {
         Ok(())
     }
 
-    /// The operations that a replica with this version lacks, in an order in which it can apply
-    /// them. Edits that follow each other are one operation.
+    /// Returns the operations that a replica at `version` lacks, in an order in which it can apply
+    /// them. Consecutive edits are combined into one operation.
     ///
     /// # Errors
-    /// If some of them have been collected. The replica needs the whole document then.
+    /// Returns an error if some of the operations have been collected. The replica then needs the
+    /// whole document.
     pub fn operations_since(
         &self,
         version: &VersionVector,
@@ -177,13 +183,13 @@ impl Document {
         Ok(changes.into_iter().map(Operation::from).collect())
     }
 
-    /// Forgets the history up to the latest version that all later events know, as far as all
-    /// replicas know it: `stable` must be at most the version of each replica. The text remains,
-    /// without a trace of what was deleted.
+    /// Discards the history up to the latest version that is known to all replicas and is a
+    /// dependency of all later events. `stable` must not exceed the version of any replica. The
+    /// current text is kept, but no trace of the deleted text remains.
     ///
-    /// This is sound only if `stable` counts every replica that may still edit, with those that are
-    /// offline. Operations of one that was left out are refused as
-    /// [`Collected`](SequenceError::Collected) if they don't know the collected events.
+    /// This is safe only if `stable` accounts for every replica that may still edit, including
+    /// offline replicas. Operations from an omitted replica are rejected with
+    /// [`Collected`](SequenceError::Collected) if their author had not seen the collected events.
     pub fn collect(&mut self, stable: &VersionVector) {
         let Some(base) = find_stable(&self.history, stable) else {
             return;
@@ -209,7 +215,8 @@ impl Document {
         self.merge = None;
     }
 
-    /// Makes the next events of an actor that knows everything. Returns the first and its parents.
+    /// Applies and records a run of edits made by an actor that has seen all events. Returns the
+    /// run's first event and that event's parents.
     fn edit_once(&mut self, actor: ActorId, run: Run, text: &str) -> (Dot, Vec<Dot>) {
         self.edit_text(run, text);
         if let Some(first) = self.history.extend_last_run(actor, run, text) {
@@ -239,7 +246,7 @@ impl Document {
         Ok(self.history.changes_since(version))
     }
 
-    /// Applies a change of another replica, or what is new of it.
+    /// Applies a change from another replica, skipping any events that are already known.
     pub(super) fn apply_change(&mut self, change: Change<'_>) -> Result<(), SequenceError> {
         let known = self.history.counter(change.first.actor);
         if change.last().counter <= known {
@@ -274,7 +281,7 @@ impl Document {
         Ok(())
     }
 
-    /// Makes an edit whose author knew this very text.
+    /// Applies an edit that was made on exactly the current text.
     fn edit_text(&mut self, run: Run, text: &str) {
         let (start, length) = (run.start() as usize, run.length as usize);
         match run.kind {
@@ -284,12 +291,13 @@ impl Document {
         self.is_merge_behind = true;
     }
 
-    /// Makes an edit whose author didn't know all events of this replica.
+    /// Applies an edit whose author had not seen all of this replica's events.
     fn merge_change(&mut self, change: &Change<'_>) -> Result<(), SequenceError> {
         let current = self.merge.take();
         let mut current = current.filter(|merge| merge.can_add(change));
         if current.is_none() || self.is_merge_behind {
-            // A new merge has less to replay if all events that this one lacks know a later start.
+            // If all the events that the cached merge lacks depend on a later start version, a new
+            // merge from that version has less to replay.
             let version = current.as_ref().map(|merge| merge.version());
             if let Some(start) = find_start(&self.history, change, version) {
                 current = Some(Arc::new(Merge::new(self.order, start)));
@@ -316,7 +324,8 @@ impl Document {
         Ok(())
     }
 
-    /// The change with its timestamp, which follows from what its author knew.
+    /// Returns the change with its timestamp, which is derived from the events that its author had
+    /// seen.
     fn stamped<'a>(&self, change: Change<'a>) -> Change<'a> {
         let lamport = self
             .history

@@ -1,4 +1,4 @@
-//! Reads and writes the fields that the encodings of this folder share.
+//! Readers and writers for the fields shared by the encodings in this folder.
 
 use seedbed_codec::ReadError;
 use seedbed_codec::varint::{self, VarintError};
@@ -6,36 +6,36 @@ use seedbed_codec::varint::{self, VarintError};
 use super::SequenceError;
 use crate::versioning::{ActorId, Dot};
 
-/// Why bytes are not a valid encoding.
+/// The reason why a byte sequence is not a valid encoding.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum DecodeError {
     /// The bytes end too early, or a count or length is corrupt.
     #[error("{needed} bytes are needed, but only {left} are left")]
     Truncated {
-        /// Bytes that the next field needs.
+        /// The number of bytes that the next field needs.
         needed: u64,
-        /// Bytes that are left.
+        /// The number of bytes that remain.
         left: u64,
     },
-    /// The encoding ends before the bytes do.
+    /// Extra bytes follow the end of the encoding.
     #[error("{0} bytes follow the end of the encoding")]
     TrailingBytes(u64),
-    /// A number is not in its shortest form, or too large for what it stands for.
+    /// A number is not in its shortest form, or is too large for its field.
     #[error("the number {0} is out of range or not in its shortest form")]
     OutOfRange(u64),
-    /// Actors and the events of others are sorted, and each stands once.
+    /// An entry in a list of actors or parent events is duplicated or out of order.
     #[error("the entry of actor {0} is duplicated or out of order")]
     ActorOutOfOrder(ActorId),
-    /// Text is UTF-8.
+    /// The text is not valid UTF-8.
     #[error("the text is not UTF-8")]
     InvalidText,
-    /// The text of a document is packed as an LZ4 block.
+    /// The document's text is not a valid LZ4 block.
     #[error("the packed text is damaged")]
     InvalidPacking,
-    /// The events can't have happened in this way.
+    /// The events do not form a possible history.
     #[error("the history contradicts itself: {0}")]
     InvalidHistory(#[from] SequenceError),
-    /// The history is possible, and its encoding is another one.
+    /// The history is valid, but this is not its canonical encoding.
     #[error("the history is not encoded in its shortest form")]
     NotShortest,
 }
@@ -49,8 +49,9 @@ impl From<ReadError> for DecodeError {
     }
 }
 
-/// The greatest counter, timestamp and position in an encoding. Memory has no room for as many
-/// events, so that sums of two don't overflow.
+/// The maximum counter, timestamp or position in an encoding. The limit is higher than the number
+/// of events that could fit in memory, but low enough that the sum of two such numbers cannot
+/// overflow.
 const NUMBER_MAX: u64 = 1 << 30;
 
 /// Reads fields from the front of a slice.
@@ -84,9 +85,9 @@ impl<'a> Reader<'a> {
         Ok(value as u32)
     }
 
-    /// The number of elements that follow, each of which takes at least `element_bytes_min`. A
-    /// count that the remaining bytes can't hold is refused here, so the caller can allocate room
-    /// for all elements.
+    /// Reads the number of elements that follow, each of which takes at least `element_bytes_min`
+    /// bytes. Rejects a count that is too large for the remaining bytes, so the caller can safely
+    /// allocate room for all elements.
     pub(super) fn count(&mut self, element_bytes_min: u64) -> Result<usize, DecodeError> {
         let count = self.varint()?;
         self.fields
@@ -108,7 +109,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// The parents of an event: of its own actor, only the one before can be among them.
+    /// Reads the parents of `event`. A parent that belongs to the same actor as `event` must be its
+    /// immediate predecessor.
     pub(super) fn parents(&mut self, event: Dot) -> Result<Vec<Dot>, DecodeError> {
         let count = self.count(2)?;
         let mut parents: Vec<Dot> = Vec::with_capacity(count);
@@ -129,13 +131,13 @@ impl<'a> Reader<'a> {
         std::str::from_utf8(bytes).map_err(|_| DecodeError::InvalidText)
     }
 
-    /// Bytes with their length before them.
+    /// Reads a length-prefixed byte string.
     pub(super) fn bytes(&mut self) -> Result<&'a [u8], DecodeError> {
         let length = self.count(1)?;
         Ok(self.fields.take(length)?)
     }
 
-    /// The number of bytes that are left.
+    /// Returns the number of bytes that remain.
     pub(super) fn left(&self) -> usize {
         self.fields.rest().len()
     }
@@ -145,7 +147,7 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Refuses numbers that no counter, timestamp or position has.
+/// Rejects a number that is too large to be a counter, timestamp or position.
 pub(super) fn check_number(value: u64) -> Result<(), DecodeError> {
     if value > NUMBER_MAX {
         return Err(DecodeError::OutOfRange(value));
@@ -158,7 +160,7 @@ pub(super) fn push_dot(dot: Dot, out: &mut Vec<u8>) {
     varint::push(dot.counter, out);
 }
 
-/// Appends bytes with their length before them.
+/// Appends a length-prefixed byte string.
 pub(super) fn push_bytes(bytes: &[u8], out: &mut Vec<u8>) {
     varint::push(bytes.len() as u64, out);
     out.extend_from_slice(bytes);

@@ -1,4 +1,5 @@
-//! The history of a document: who has edited what, and what they knew of each other.
+//! The history of a document, which records each actor's edits and the causal dependencies between
+//! them.
 
 use std::sync::Arc;
 
@@ -11,24 +12,24 @@ use crate::versioning::{ActorId, Dot, VersionVector};
 pub(super) struct History {
     /// The version up to which events have been collected.
     pub(super) base: CommonVersion,
-    /// The timestamp of its latest event.
+    /// The timestamp of the latest event in `base`.
     pub(super) base_lamport: u32,
-    /// Sorted by actor. Chains are not empty.
+    /// The chains, sorted by actor. No chain is empty.
     chains: Vec<Arc<Chain>>,
-    /// The events that no other event knows, sorted by actor.
+    /// The events that no other event depends on, sorted by actor.
     heads: Vec<Dot>,
 }
 
-/// A version that all events after it know.
+/// A version that all later events depend on.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub(super) struct CommonVersion {
-    /// The event that knows all others of the version. The empty document has none.
+    /// The event that depends on all other events of the version, or `None` for the empty document.
     pub(super) head: Option<Dot>,
     /// All events of the version.
     pub(super) version: VersionVector,
 }
 
-/// What identifies the next event of an actor.
+/// The identifier, timestamp and parents of an actor's next event.
 pub(super) struct NextChange {
     pub(super) first: Dot,
     pub(super) lamport: u32,
@@ -40,7 +41,8 @@ impl CommonVersion {
         self.version.contains(event)
     }
 
-    /// Whether the author of the change knew this version, given that the events after it do.
+    /// Returns whether the author of `change` had seen this version. Assumes that all later events
+    /// depend on this version.
     pub(super) fn is_known_to(&self, change: &Change<'_>) -> bool {
         let is_after = |event: Dot| !self.contains(event) || Some(event) == self.head;
         let predecessor = change.predecessor();
@@ -51,7 +53,7 @@ impl CommonVersion {
 }
 
 impl History {
-    /// A history in which all events up to `base` have been collected.
+    /// Creates a history in which all events up to `base` have been collected.
     pub(super) fn new(base: CommonVersion, base_lamport: u32) -> Self {
         Self {
             heads: base.head.into_iter().collect(),
@@ -61,7 +63,7 @@ impl History {
         }
     }
 
-    /// The counter of the last event of `actor`.
+    /// Returns the counter of the last event of `actor`.
     pub(super) fn counter(&self, actor: ActorId) -> u64 {
         self.chain(actor)
             .map_or_else(|| self.base.version.get(actor), Chain::counter)
@@ -71,7 +73,7 @@ impl History {
         event.counter <= self.counter(event.actor)
     }
 
-    /// All events, as a vector.
+    /// Returns the version vector of all events.
     pub(super) fn version(&self) -> VersionVector {
         let mut version = self.base.version.clone();
         for chain in &self.chains {
@@ -84,7 +86,7 @@ impl History {
         &self.heads
     }
 
-    /// The next change of an actor that knows everything.
+    /// Returns the metadata for the next change by an actor that has seen all events.
     pub(super) fn next_change(&self, actor: ActorId) -> NextChange {
         let counter = self.counter(actor) + 1;
         let heads = &self.heads;
@@ -101,21 +103,22 @@ impl History {
         }
     }
 
-    /// Whether the author of `change` knew all events of this history.
+    /// Returns whether the author of `change` had seen all events in this history.
     pub(super) fn is_known_to(&self, change: &Change<'_>) -> bool {
         let predecessor = change.predecessor();
         let is_known = |head| Some(head) == predecessor || change.parents.contains(&head);
         self.heads.iter().all(|head| is_known(*head))
     }
 
-    /// The Lamport timestamp of the first event after `predecessor` and `parents`.
+    /// Returns the Lamport timestamp for an event that directly follows `predecessor` and
+    /// `parents`.
     pub(super) fn next_lamport(&self, predecessor: Option<Dot>, parents: &[Dot]) -> u32 {
         let known = predecessor.iter().chain(parents);
         1 + known.map(|event| self.lamport(*event)).max().unwrap_or(0)
     }
 
-    /// The timestamp of an event. For a collected one, this is that of the base, which every stored
-    /// event is after.
+    /// Returns the timestamp of an event. For a collected event, returns the timestamp of the base,
+    /// which precedes every stored event.
     pub(super) fn lamport(&self, event: Dot) -> u32 {
         if self.base.contains(event) {
             return self.base_lamport;
@@ -124,10 +127,10 @@ impl History {
         chain.lamport(event.counter)
     }
 
-    /// Appends the next events of an actor to its last run, if they are part of it and the actor
-    /// knows everything. Returns the first of them.
+    /// Appends `run` to the actor's last run, provided that `run` continues it and the actor has
+    /// seen all events. Returns the first appended event.
     ///
-    /// That is what most keystrokes are, and it takes much less than [`push`](Self::push).
+    /// Most keystrokes take this path, which is much cheaper than [`push`](Self::push).
     pub(super) fn extend_last_run(&mut self, actor: ActorId, run: Run, text: &str) -> Option<Dot> {
         let [head] = self.heads.as_mut_slice() else {
             return None;
@@ -142,7 +145,7 @@ impl History {
         Some(Dot { actor, counter })
     }
 
-    /// Appends the next events of an actor.
+    /// Appends a change to its actor's chain.
     pub(super) fn push(&mut self, change: &Change<'_>) {
         let actor = change.first.actor;
         let position = self.chains.binary_search_by_key(&actor, |it| it.actor);
@@ -156,20 +159,20 @@ impl History {
         self.replace_heads(change);
     }
 
-    /// The stored change that contains this event, from its first event on.
+    /// Returns the whole stored change that contains `event`.
     pub(super) fn change_at(&self, event: Dot) -> Change<'_> {
         let chain = self.chain(event.actor).expect("the event is stored");
         chain.change_at(event.counter)
     }
 
-    /// The stored events that `version` lacks, by actor.
+    /// Returns the stored changes that `version` lacks, sorted by actor.
     pub(super) fn changes_by_actor(&self, version: &VersionVector) -> Vec<Change<'_>> {
         let chains = self.chains.iter();
         let changes = chains.flat_map(|chain| chain.changes_since(version.get(chain.actor)));
         changes.collect()
     }
 
-    /// The stored events that `version` lacks, each after those that it depends on.
+    /// Returns the stored changes that `version` lacks, in causal order.
     pub(super) fn changes_since(&self, version: &VersionVector) -> Vec<Change<'_>> {
         let mut changes = self.changes_by_actor(version);
         changes.sort_by_key(Change::causal_order);

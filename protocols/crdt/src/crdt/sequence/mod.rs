@@ -1,8 +1,9 @@
-//! Replicated text: several people edit it at the same time, and all see the same result.
+//! Replicated text that several people can edit concurrently, with the same result for everyone.
 //!
-//! Each replica has the whole text and edits it at once, without asking anybody. An edit is sent as
-//! an [`Operation`]: at a position, delete some characters and insert others. If the other replica
-//! has been edited meanwhile, its text has moved, and the position means another place there:
+//! Each replica holds the whole text and edits it immediately, without coordination. An edit is
+//! sent as an [`Operation`], which deletes and inserts characters at a position. If the receiving
+//! replica has been edited in the meantime, its text has shifted, and the position refers to a
+//! different location there:
 //!
 //! ```text
 //!   replica 1                      replica 2
@@ -14,13 +15,15 @@
 //!
 //! # How edits are merged
 //!
-//! A [`Document`] keeps its text and the history of all edits, as they were made, with what their
-//! authors knew. An edit whose author knew this very text is made as it is, and costs no more than
-//! in any editor. Concurrent ones are [translated](merge), by replaying what has happened since the
-//! last version that both sides know. That is Eg-walker, by Gentle and Kleppmann (2024).
+//! A [`Document`] stores its text and the history of all edits in their original form, together
+//! with the version that each author had seen. An edit that was made on exactly the current text is
+//! applied directly, and costs no more than in an ordinary editor. Concurrent edits are
+//! [translated](merge) by replaying the events since the last version that both sides know. This is
+//! the Eg-walker algorithm of Gentle and Kleppmann (2024).
 //!
-//! Where a translated insertion goes is not always clear: two people can insert at the same place.
-//! An [`InsertionOrder`] decides, and it is all in which the two data types here differ:
+//! The position of a translated insertion is ambiguous when two people insert at the same position.
+//! An [`InsertionOrder`] breaks the tie, and is the only difference between the two data types in
+//! this module:
 //!
 //! | "milk" and "eggs" are written concurrently | [RGA](InsertionOrder::Rga) | [Fugue](InsertionOrder::Fugue) |
 //! |---|---|---|
@@ -29,27 +32,28 @@
 //!
 //! # Deleted text
 //!
-//! Data types that identify each character keep deleted ones as *tombstones*, because an edit that
-//! is still on its way can refer to them. Here they exist only during a merge, and the history is
-//! what grows. As soon as all replicas know a version, [`Document::collect`] forgets how it came
-//! about. With the events it forgets what was deleted: until then, a deleted text can be read in the
-//! encoding of the document.
+//! Data types that give each character an identifier keep deleted characters as *tombstones*,
+//! because an edit that is still in flight may refer to them. Here, tombstones exist only during a
+//! merge, and the history grows instead. Once all replicas know a version, [`Document::collect`]
+//! discards the events that led to it. This also discards the deleted text, which can be read from
+//! the document's encoding until then.
 //!
 //! # Invariants
 //!
-//! - Replicas that know the same events have the same text, the same history in memory, and the same
-//!   encoding, whatever the order in which operations arrived.
-//! - Operations are applied in causal order. One that comes too early is refused, and the error
-//!   names an event to wait for. One that comes twice changes nothing.
-//! - An actor edits at one replica only, and that replica knows all of its earlier events.
-//! - Under Fugue, what two people insert at the same place concurrently is never interleaved.
+//! - Replicas that know the same events have the same text, the same history in memory, and the
+//!   same encoding, regardless of the order in which operations arrived.
+//! - Operations are applied in causal order. An operation that arrives too early is rejected, and
+//!   the error names an event to wait for. A duplicate operation has no effect.
+//! - An actor edits at only one replica, and that replica knows all of the actor's earlier events.
+//! - Under Fugue, concurrent insertions by two people at the same position are never interleaved.
 //!
 //! # What real systems do
 //!
-//! Diamond types is the origin of the method, with Fugue order. Yjs and Automerge keep an identifier
-//! for each run of characters and tombstones instead of positions, which makes merging long branches
-//! cheaper and everything else larger. All of them also have formatting, and cursors that stay with
-//! the text; this has neither. Google Docs transforms positions at a central server.
+//! The method originated in Diamond types, which uses Fugue order. Instead of positions, Yjs and
+//! Automerge store tombstones and an identifier for each run of characters. That makes long
+//! branches cheaper to merge but everything else larger. All three also support formatting and
+//! cursors that move with the text, which this module does not. Google Docs transforms positions on
+//! a central server.
 
 mod archive;
 mod chain;

@@ -1,4 +1,4 @@
-//! Operations: edits as replicas send them to each other.
+//! Operations, the form in which replicas send edits to each other.
 
 use seedbed_codec::varint;
 
@@ -7,25 +7,26 @@ use super::run::{Change, Run, RunKind, character_count};
 use super::short_text::ShortText;
 use crate::versioning::Dot;
 
-/// An edit: it deletes some characters and inserts others in their place.
+/// An edit that deletes some characters and inserts others in their place.
 ///
-/// Each character is an event of its own, numbered by actor. The position of the edit is that in
-/// the text that its author saw, and the operation says which text that was: the author knew its
-/// own earlier events and the *parents*, with all that those depend on.
+/// Each character is a separate event, numbered per actor. The edit's position refers to the text
+/// that its author saw. That text is the result of the author's own earlier events, the operation's
+/// *parents*, and everything that they depend on.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Operation {
     /// The first event.
     pub(super) first: Dot,
-    /// The latest events that the author knew. Empty if that is its own event before, or none.
+    /// The latest events that the author had seen. The list is empty if there were none, or if the
+    /// only one was the author's own previous event.
     pub(super) parents: Vec<Dot>,
-    /// Says where the edit is even if it deletes nothing.
+    /// The deletion, which holds the edit's position even if nothing is deleted.
     pub(super) deletion: Run,
     pub(super) inserted: ShortText,
 }
 
 impl Operation {
-    /// The last event. An edit that neither deletes nor inserts anything has none, and this is the
-    /// one before it.
+    /// Returns the edit's last event. An edit that neither deletes nor inserts has no events, in
+    /// which case the preceding event is returned.
     pub fn last(&self) -> Dot {
         Dot {
             actor: self.first.actor,
@@ -33,23 +34,24 @@ impl Operation {
         }
     }
 
-    /// The text that the edit inserts.
+    /// Returns the text that the edit inserts.
     pub fn inserted(&self) -> &str {
         &self.inserted
     }
 
-    /// The number of characters that the edit deletes.
+    /// Returns the number of characters that the edit deletes.
     pub fn deleted(&self) -> usize {
         self.deletion.length as usize
     }
 
-    /// The position of the first character that the edit deletes, or before which it inserts, in
-    /// the text that its author saw.
+    /// Returns the position of the first deleted character, or the insertion point, in the text
+    /// that the author saw.
     pub fn position(&self) -> usize {
         self.deletion.start() as usize
     }
 
-    /// Appends the encoding. All numbers are variable-length integers, 7 bits a byte:
+    /// Appends the operation's encoding. All numbers are variable-length integers with 7 bits per
+    /// byte:
     ///
     /// ```text
     /// actor, counter of the first event
@@ -71,10 +73,11 @@ impl Operation {
         push_bytes(self.inserted.as_bytes(), out);
     }
 
-    /// Reads what [`encode`](Self::encode) wrote. `bytes` must hold the encoding and nothing else.
+    /// Decodes the output of [`encode`](Self::encode). `bytes` must contain the encoding and
+    /// nothing else.
     ///
     /// # Errors
-    /// If `encode` never writes these bytes.
+    /// Returns an error if `encode` could not have produced these bytes.
     pub fn decode(bytes: &[u8]) -> Result<Self, DecodeError> {
         let mut reader = Reader::new(bytes);
         let first = reader.dot()?;
@@ -105,7 +108,7 @@ impl Operation {
         u64::from(self.deletion.length) + u64::from(character_count(&self.inserted))
     }
 
-    /// The deletion and the insertion, without those that have no events.
+    /// Returns the deletion and the insertion as changes, omitting either if it is empty.
     pub(super) fn changes(&self) -> impl Iterator<Item = Change<'_>> {
         let deletion = Change {
             first: self.first,

@@ -1,19 +1,20 @@
-//! A rope: text as a balanced tree of short strings.
+//! A rope, which stores text as a balanced tree of short strings.
 //!
-//! Clones share all nodes, and an edit copies those on its path that are still shared.
+//! Clones share all nodes. An edit copies only the shared nodes on its path.
 
 use std::ops::Range;
 use std::sync::Arc;
 
 use super::run::byte_offset;
 
-/// Where a string is split into two.
+/// The leaf size, in bytes, above which a leaf is split.
 const LEAF_BYTES_MAX: usize = 1024;
 
-/// Where an inner node is split into two.
+/// The number of children above which an inner node is split.
 const CHILDREN_MAX: usize = 16;
 
-/// Text that can be edited at any position, in characters (Unicode scalar values).
+/// Text that can be edited at any position. Positions are counted in characters (Unicode scalar
+/// values).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Rope {
     root: Subtree,
@@ -25,7 +26,7 @@ struct Subtree {
     node: Arc<Node>,
 }
 
-/// All leaves have the same depth. Only the root can be an empty leaf.
+/// A node of the rope. All leaves are at the same depth, and only the root can be an empty leaf.
 #[derive(Clone, Debug)]
 enum Node {
     Leaf(String),
@@ -39,12 +40,13 @@ impl Default for Node {
 }
 
 impl Rope {
-    /// The number of characters.
+    /// Returns the number of characters.
     pub(super) fn len(&self) -> usize {
         self.root.characters
     }
 
-    /// Replaces the characters from `start` to `end` by `text`, which has `characters` characters.
+    /// Replaces the characters from `start` to `end` with `text`, which is `characters` characters
+    /// long.
     pub(super) fn replace(&mut self, start: usize, end: usize, text: &str, characters: usize) {
         if self.root.replace_in_leaf(start..end, text, characters) {
             return;
@@ -101,8 +103,8 @@ impl Subtree {
         }
     }
 
-    /// Replaces characters if all are in one leaf, and the others have room there. That is nearly
-    /// always so, and takes one way down the tree.
+    /// Replaces the characters in `range` if they are all in one leaf and `text` fits in that leaf.
+    /// This is nearly always the case, and the replacement then needs only one descent of the tree.
     fn replace_in_leaf(&mut self, range: Range<usize>, text: &str, characters: usize) -> bool {
         let removed = range.len();
         let is_replaced = match Arc::make_mut(&mut self.node) {
@@ -131,7 +133,8 @@ impl Subtree {
         is_replaced
     }
 
-    /// Inserts, and returns the subtrees that must follow this one since it has become too large.
+    /// Inserts `text`. If this subtree grows too large, splits it and returns the new siblings that
+    /// must follow it.
     fn insert(&mut self, position: usize, text: &str, characters: usize) -> Vec<Self> {
         let length_before = self.characters;
         self.characters += characters;
@@ -158,7 +161,7 @@ impl Subtree {
         self.split()
     }
 
-    /// Keeps what fits into one node, and returns the rest.
+    /// Keeps as much as fits in one node, and returns the rest as new subtrees.
     fn split(&mut self) -> Vec<Self> {
         let mut parts: Vec<Self> = match Arc::make_mut(&mut self.node) {
             Node::Leaf(text) if text.len() > LEAF_BYTES_MAX => split_text(text),
@@ -174,7 +177,7 @@ impl Subtree {
         parts
     }
 
-    /// Removes some of the characters, and not all.
+    /// Removes the characters from `start` to `end`, which must not cover the whole subtree.
     fn remove(&mut self, start: usize, end: usize) {
         let length_before = self.characters;
         self.characters -= end - start;
@@ -203,7 +206,8 @@ impl Subtree {
                     index += 1;
                     true
                 });
-                // What was cut at both ends of the range, and their neighbours, may be small now.
+                // The children trimmed at either end of the range, and their neighbours, may now be
+                // small enough to merge.
                 let first = first_changed.unwrap_or(0).saturating_sub(1);
                 for left in (first..=first + 2).rev() {
                     merge_small(children, left);
@@ -235,7 +239,8 @@ impl Subtree {
     }
 }
 
-/// The first child that has so many characters after `position`, and the position in it.
+/// Returns the index of the first child that extends at least `after` characters beyond `position`,
+/// together with the position relative to that child.
 fn child_at(children: &[Subtree], mut position: usize, after: usize) -> (usize, usize) {
     for (index, child) in children.iter().enumerate() {
         if position + after <= child.characters {
@@ -246,9 +251,9 @@ fn child_at(children: &[Subtree], mut position: usize, after: usize) -> (usize, 
     panic!("{position} characters beyond the end of a rope");
 }
 
-/// Cuts a text into strings of about the same length.
+/// Splits `text` into leaves of roughly equal length.
 fn split_text(text: &str) -> Vec<Subtree> {
-    // New strings have room to grow.
+    // The new leaves are only partly filled so that they have room to grow.
     let part_count = text.len().div_ceil(LEAF_BYTES_MAX * 3 / 4);
     let part_bytes = text.len().div_ceil(part_count);
     let mut parts = Vec::with_capacity(part_count);
@@ -265,7 +270,8 @@ fn split_text(text: &str) -> Vec<Subtree> {
     parts
 }
 
-/// Merges the child at `left` with the next one, if there is one and both fit well into one node.
+/// Merges the child at `left` with the next child, if there is one and together they fill at most
+/// half a node.
 fn merge_small(children: &mut Vec<Subtree>, left: usize) {
     let Some([first, second]) = children.get(left..).and_then(|rest| rest.first_chunk()) else {
         return;
@@ -288,7 +294,8 @@ fn merge_small(children: &mut Vec<Subtree>, left: usize) {
     }
 }
 
-/// Where the character at `position` starts in `text`, which has `characters` characters.
+/// Returns the byte offset of the character at `position` in `text`, which is `characters`
+/// characters long.
 fn offset_in_leaf(text: &str, characters: usize, position: usize) -> usize {
     if text.len() == characters {
         position // All characters have one byte.

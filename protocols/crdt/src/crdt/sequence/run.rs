@@ -1,26 +1,27 @@
-//! Runs: consecutive events of one actor that edit the text at adjoining positions.
+//! Runs of edits. A run is a series of consecutive events in which one actor edits the text at
+//! adjacent positions.
 
 use crate::versioning::{ActorId, Dot};
 
-/// What the events of a run do. An event inserts or deletes one character.
+/// The kind of edit that a run's events perform. Each event inserts or deletes one character.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) enum RunKind {
-    /// Each event inserts a character after that of the event before.
+    /// Each event inserts a character after the previously inserted character.
     Insert,
     /// All events delete at the same position, as the delete key does.
     Delete,
-    /// Each event deletes the character before that of the event before, as the backspace key does.
-    /// A single deletion is never one of these, so that equal histories have equal runs.
+    /// Each event deletes the character before the previously deleted character, as the backspace
+    /// key does. A single deletion never has this kind, so that equal histories have equal runs.
     Backspace,
 }
 
-/// Consecutive events, without the inserted text.
+/// A run of consecutive events, without the inserted text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub(super) struct Run {
     pub(super) kind: RunKind,
-    /// Where the first event inserts or deletes, in the text that its author saw.
+    /// The position at which the first event inserts or deletes, in the text that its author saw.
     pub(super) position: u32,
-    /// The number of events, and so of characters.
+    /// The number of events, which equals the number of characters.
     pub(super) length: u32,
 }
 
@@ -43,12 +44,12 @@ impl Run {
         }
     }
 
-    /// The first `length` events.
+    /// Returns the first `length` events of the run.
     pub(super) fn first(self, length: u32) -> Self {
         Self { length, ..self }.normalized()
     }
 
-    /// The events that follow the first `count`.
+    /// Returns the run without its first `count` events.
     pub(super) fn skip(self, count: u32) -> Self {
         let position = match self.kind {
             RunKind::Insert => self.position + count,
@@ -64,12 +65,12 @@ impl Run {
         .normalized()
     }
 
-    /// Whether a text can have these positions at all.
+    /// Returns whether the run's positions are valid for at least one possible text.
     pub(super) fn is_valid(self) -> bool {
         self.kind != RunKind::Backspace || (2..=self.position + 1).contains(&self.length)
     }
 
-    /// The length that the text must have for these events to be possible.
+    /// Returns the minimum text length that the run requires.
     pub(super) fn text_length_min(self) -> u64 {
         let position = u64::from(self.position);
         match self.kind {
@@ -79,7 +80,7 @@ impl Run {
         }
     }
 
-    /// The first position that a deletion deletes, in the text before it.
+    /// Returns the lowest position that the run edits, in the text as it was before the run.
     pub(super) fn start(self) -> u32 {
         match self.kind {
             RunKind::Insert | RunKind::Delete => self.position,
@@ -87,7 +88,8 @@ impl Run {
         }
     }
 
-    /// This run and the events of `next` as one run, if they are one.
+    /// Returns this run and `next` joined into one run, or `None` if `next` does not continue this
+    /// run.
     pub(super) fn join(self, next: Self) -> Option<Self> {
         let is_deletion = |run: Self| run.kind != RunKind::Insert;
         let is_forward = |run: Self| run.kind == RunKind::Delete;
@@ -118,16 +120,16 @@ impl Run {
     }
 }
 
-/// A run with all that other replicas have to know about it.
+/// A run together with everything that other replicas need to apply it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Change<'a> {
     /// The first event.
     pub(super) first: Dot,
-    /// Its Lamport timestamp: one more than the greatest of the events that its author knew. Each
-    /// further event of the run has the next one.
+    /// The Lamport timestamp of the first event, which is one more than the highest timestamp that
+    /// its author had seen. The run's later events have consecutive timestamps.
     pub(super) lamport: u32,
-    /// The latest events that the author knew, sorted by actor. Empty if that is its own event
-    /// before, or none.
+    /// The latest events that the author had seen, sorted by actor. The list is empty if there were
+    /// none, or if the only one was the author's own previous event.
     pub(super) parents: &'a [Dot],
     pub(super) run: Run,
     /// The inserted characters.
@@ -135,7 +137,7 @@ pub(super) struct Change<'a> {
 }
 
 impl Change<'_> {
-    /// The event of the same actor that precedes the change, if there is one.
+    /// Returns the actor's last event before this change, if there is one.
     pub(super) fn predecessor(&self) -> Option<Dot> {
         let counter = self.first.counter - 1;
         (counter > 0).then_some(Dot {
@@ -151,14 +153,14 @@ impl Change<'_> {
         }
     }
 
-    /// The first `count` events of the change.
+    /// Returns the first `count` events of the change.
     pub(super) fn first(self, count: u32) -> Self {
         let text = &self.text[..byte_offset(self.text, count as usize)];
         let run = self.run.first(count);
         Self { run, text, ..self }
     }
 
-    /// The change without its first `count` events.
+    /// Returns the change without its first `count` events.
     pub(super) fn skip(self, count: u32) -> Self {
         if count == 0 {
             return self;
@@ -175,19 +177,20 @@ impl Change<'_> {
         }
     }
 
-    /// An order in which every change comes after those that it depends on.
+    /// Returns a sort key that orders every change after the changes that it depends on.
     pub(super) fn causal_order(&self) -> (u32, ActorId) {
         (self.lamport, self.first.actor)
     }
 }
 
-/// Where the character with this index starts, or the length of the text if it has no more.
+/// Returns the byte offset of the character at `index`, or the length of `text` if there is no such
+/// character.
 pub(super) fn byte_offset(text: &str, index: usize) -> usize {
     let mut starts = text.char_indices().map(|(offset, _)| offset);
     starts.nth(index).unwrap_or(text.len())
 }
 
-/// The number of characters in an inserted text.
+/// Returns the number of characters in an inserted text.
 pub(super) fn character_count(text: &str) -> u32 {
     let count = if text.len() == 1 {
         1

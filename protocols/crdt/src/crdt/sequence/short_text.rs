@@ -1,15 +1,15 @@
-//! Short texts, such as what one keystroke inserts.
+//! Storage for short strings, such as the text that one keystroke inserts.
 
 use std::fmt;
 use std::ops::Deref;
 
 const INLINE_BYTES: usize = 22;
 
-/// A text that is stored in place if it is short. Operations are made, cloned and dropped for each
-/// keystroke, and asking for memory would take longer than all the rest.
+/// A string that is stored inline if it is short. An operation is created, cloned and dropped for
+/// each keystroke, and a heap allocation would take longer than all the other work.
 #[derive(Clone, PartialEq, Eq, Hash)]
 pub(super) enum ShortText {
-    /// The bytes after the text are zero, so that equal texts are equal.
+    /// A string stored inline. The unused bytes are zero, so that equal strings compare equal.
     Inline {
         length: u8,
         bytes: [u8; INLINE_BYTES],

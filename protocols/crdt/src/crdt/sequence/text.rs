@@ -2,22 +2,22 @@
 
 use super::rope::Rope;
 
-/// A rope and the latest edits, which go into the rope together as soon as another place is edited.
-/// People edit at the cursor, so that is once in twenty edits.
+/// A rope with a buffer of recent edits. The buffer is flushed to the rope when an edit occurs at a
+/// different position. Because people edit at the cursor, that happens about once in twenty edits.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Text {
     rope: Rope,
-    /// Where the latest edits begin.
+    /// The position at which the buffered edits begin.
     position: usize,
-    /// How many characters of the rope they have deleted there.
+    /// The number of characters that the buffered edits have deleted from the rope.
     deleted: usize,
-    /// What they have inserted instead.
+    /// The text that the buffered edits have inserted.
     inserted: String,
     inserted_length: usize,
 }
 
 impl Text {
-    /// The number of characters.
+    /// Returns the number of characters.
     pub(super) fn len(&self) -> usize {
         self.rope.len() - self.deleted + self.inserted_length
     }
@@ -50,7 +50,7 @@ impl Text {
         self.deleted += end - start - from_inserted;
     }
 
-    /// The text as one string.
+    /// Returns the text as a single string.
     pub(super) fn to_text(&self) -> String {
         let mut text = String::with_capacity(self.len());
         self.rope.copy_range(0, self.position, &mut text);
@@ -60,7 +60,7 @@ impl Text {
         text
     }
 
-    /// Moves the latest edits into the rope. Those that follow will be at `position`.
+    /// Applies the buffered edits to the rope, and starts a new buffer at `position`.
     fn flush(&mut self, position: usize) {
         if self.deleted > 0 || self.inserted_length > 0 {
             let end = self.position + self.deleted;

@@ -1,4 +1,4 @@
-//! What is surprising about each type, and where the next one helps.
+//! Demonstrates the surprising behaviour of each type, and how the next type improves on it.
 
 use super::{A, B, at, bytes};
 use crate::crdt::{
@@ -6,7 +6,7 @@ use crate::crdt::{
     Mergeable, MultiValueRegister, RemoveWinsSet, TwoPhaseSet, UpDownCounter, Update, UpdateError,
 };
 
-/// Lets two replicas exchange their states.
+/// Merges the states of two replicas in both directions.
 fn exchange<T: Mergeable>(left: &mut T, right: &mut T) {
     left.merge(right);
     right.merge(left);
@@ -38,7 +38,8 @@ fn anomaly_a_bounded_counter_refuses_although_there_is_something_left() {
     };
     assert_eq!(right.value(), 10);
     assert_eq!(right.decrement(B, 1), Err(refused));
-    // Until the other replica gives it some rights, and then both use up all that they have.
+    // The decrement succeeds once the other replica has transferred some rights. Both replicas then
+    // use up all their rights.
     right.merge(&left.transfer(A, B, 4).expect("enough"));
     left.decrement(A, 6).expect("enough");
     right.decrement(B, 4).expect("enough");
@@ -49,7 +50,7 @@ fn anomaly_a_bounded_counter_refuses_although_there_is_something_left() {
 #[test]
 fn anomaly_a_write_loses_against_one_that_its_client_has_read() {
     let mut register = LastWriterWinsRegister::default();
-    // The clock of the first writer is ahead.
+    // The first writer's clock is ahead.
     register.put(at(200), bytes("old"));
     register.put(at(100), bytes("new"));
     assert_eq!(register.value(), Some(&bytes("old")));
@@ -105,7 +106,7 @@ fn anomaly_adds_win_or_removes_win() {
     );
 }
 
-/// An update of a field in the map `profile`.
+/// Returns an update to a field of the `profile` map.
 fn profile(name: &'static str, update: Update) -> Update {
     Update::Field {
         name: bytes("profile"),
@@ -141,7 +142,8 @@ fn anomaly_a_removed_field_comes_back_reset_and_a_counter_only_in_part() {
     assert_eq!(profile.register(b"name"), None);
     let tags = profile.set(b"tags").expect("it was updated");
     assert!(tags.names().eq([&bytes("new")]));
-    // Of 8 visits, the remove has seen 7. The two of the other replica are gone.
+    // The removal observed 7 of the 8 visits, but it discards only the 2 that the removing replica
+    // counted.
     assert_eq!(profile.counter(b"visits"), Some(6));
 }
 

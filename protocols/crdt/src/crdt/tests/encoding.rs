@@ -1,4 +1,4 @@
-//! Encodings round-trip, and decoding accepts nothing else.
+//! Checks that encodings round-trip and that decoding rejects all other input.
 
 use proptest::prelude::*;
 use proptest::sample::Index;
@@ -16,8 +16,8 @@ fn encoded(value: &impl Encode) -> Vec<u8> {
     out
 }
 
-/// The value comes back from its encoding, and from no part of it, nor from more. Where a changed
-/// byte gives another value, that value has exactly this encoding.
+/// Checks that a value decodes from its encoding, but not from a truncated or extended copy. If
+/// changing a byte yields another valid value, that value must encode to exactly the changed bytes.
 fn check<T: Encode>(value: &T, change: u8) -> Result<(), TestCaseError> {
     let bytes = encoded(value);
     prop_assert_eq!(value.size_bytes(), bytes.len());
@@ -108,7 +108,7 @@ proptest! {
     }
 }
 
-/// Stored data has this form, so it must not change by accident.
+/// Stored data uses this format, so the format must not change by accident.
 #[test]
 fn the_bytes_are_as_documented() {
     let mut register = LastWriterWinsRegister::default();
@@ -120,10 +120,10 @@ fn the_bytes_are_as_documented() {
     let mut set = crate::crdt::AddWinsSet::default();
     set.add(A, &bytes("x"));
     let delta = set.add(B, &bytes("x"));
-    // Vector {2:1}, nothing beyond it, and 1:1 is replaced.
+    // The version vector is {2:1}, there are no dots beyond it, and dot 1:1 is replaced.
     let mut expected = vec![1, 0, 0, 0, 2, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0];
     expected.extend([1, 0, 0, 0, 1, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0]);
-    // One element with one dot.
+    // The set has one element, with one dot.
     expected.extend([1, 0, 0, 0, 1, 0, 0, 0, b'x']);
     expected.extend([1, 0, 0, 0, 2, 0, 0, 0, 1, 0, 0, 0, 0, 0, 0, 0]);
     assert_eq!(encoded(&delta), expected);
@@ -147,7 +147,8 @@ fn maps_are_nested_to_a_limit() {
     let too_deep = map.apply(A, &nested(NESTING_MAX + 1));
     assert_eq!(too_deep, Err(UpdateError::NestedTooDeeply));
 
-    // An empty context, and then maps that have no counter, register or set, and one map.
+    // The input is an empty context followed by nested maps. Each map contains one further map and
+    // no counters, registers or sets.
     let mut bytes = vec![0; 12];
     let map = [[0; 12].as_slice(), &[1, 0, 0, 0], &[0; 4]].concat();
     bytes.extend(map.repeat(100_000));

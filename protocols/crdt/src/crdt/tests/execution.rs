@@ -1,4 +1,4 @@
-//! Runs replicas of one value, and remembers which updates each of them knows.
+//! Runs replicas of one value, and tracks which updates each replica has seen.
 
 use std::collections::BTreeSet;
 
@@ -17,9 +17,9 @@ pub(super) const REPLICAS: usize = 3;
 pub(super) enum Step {
     /// A user updates the value at a replica.
     Update { replica: usize, update: Update },
-    /// A replica gets the whole value of another one.
+    /// A replica receives another replica's full state.
     Send { from: usize, to: usize },
-    /// A replica gets the delta of any earlier update, perhaps again.
+    /// A replica receives the delta of an arbitrary earlier update, possibly as a duplicate.
     Deliver { delta: Index, to: usize },
 }
 
@@ -28,12 +28,12 @@ pub(super) struct Applied {
     pub(super) replica: usize,
     pub(super) origin: Origin,
     pub(super) update: Update,
-    /// The updates that the replica knew.
+    /// The updates that the replica had already seen.
     pub(super) past: BTreeSet<usize>,
     pub(super) delta: Value,
 }
 
-/// The value at a replica, and the updates that it knows.
+/// A replica's value and the updates that it has seen.
 #[derive(Clone)]
 pub(super) struct Replica {
     pub(super) value: Value,
@@ -85,7 +85,7 @@ impl Execution {
         let to = &mut self.replicas[to];
         to.value.merge(&applied.delta).expect("the same type");
         to.known.insert(update);
-        // Its deltas are whole states.
+        // A bounded counter's deltas are full states.
         if applied.delta.data_type() == DataType::BoundedCounter {
             to.known.extend(&applied.past);
         }
@@ -96,10 +96,10 @@ impl Execution {
         let number = self.updates.len();
         let origin = Origin {
             actor: ActorId(replica as u32),
-            // Clocks that are wrong, and sometimes equal.
+            // The clocks are inaccurate, and sometimes give equal timestamps.
             time: at(number as u64 * 7 % 5),
         };
-        // A bounded counter refuses some, and is as it was.
+        // A bounded counter rejects some updates, which must leave it unchanged.
         let before = value.clone();
         let Ok(delta) = value.update(origin, update) else {
             assert_eq!(*value, before);
@@ -116,7 +116,7 @@ impl Execution {
     }
 }
 
-/// A type and steps with updates that it has.
+/// Generates a data type and a list of steps whose updates are valid for that type.
 pub(super) fn executions() -> impl Strategy<Value = (DataType, Vec<Step>)> {
     let data_type = prop::sample::select(DataType::ALL);
     data_type.prop_flat_map(|data_type| (Just(data_type), steps(data_type)))
@@ -162,7 +162,7 @@ fn updates(data_type: DataType) -> BoxedStrategy<Update> {
     }
 }
 
-/// An update of a field, or its removal where there is none.
+/// Generates an update to a field, or the field's removal if `update` yields `None`.
 fn field(update: impl Strategy<Value = Option<Update>>) -> impl Strategy<Value = Update> {
     (name(), update).prop_map(|(name, update)| match update {
         Some(update) => Update::Field {

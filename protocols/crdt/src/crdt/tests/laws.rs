@@ -1,4 +1,5 @@
-//! Random executions of all types agree with the model, and merging gives least upper bounds.
+//! Checks that random executions of every type match the model, and that merging gives the least
+//! upper bound.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -21,8 +22,9 @@ fn encoded(value: &Value) -> Vec<u8> {
     out
 }
 
-/// The replica holds what the model says, unless it lacks something that an update of its knew: that
-/// one may have replaced more than its delta tells.
+/// Checks that the replica's value matches the model. The check is skipped if the replica has seen
+/// an update without all of its causal predecessors, because the update may have replaced more than
+/// its delta shows.
 fn check(
     data_type: DataType,
     execution: &Execution,
@@ -82,7 +84,7 @@ proptest! {
         }
     }
 
-    /// Small deltas take another way through a large set than whole states do.
+    /// In a large set, small deltas are merged by a different code path from full states.
     #[test]
     fn large_sets_merge_deltas_like_whole_states(
         data_type in prop::sample::select(vec![DataType::AddWinsSet, DataType::RemoveWinsSet]),

@@ -1,13 +1,16 @@
-//! What mergeable data types promise, and what each of them gives up.
+//! Tests of the guarantees and trade-offs of the mergeable data types.
 //!
-//! - `execution`: runs replicas that exchange states and deltas, which get lost, late and repeated.
-//! - `model`: what a replica must hold, told from the updates that it knows and from who knew what.
-//! - `laws`: random executions of all types agree with the model, and merging is a least upper
-//!   bound.
-//! - `anomalies`: what is surprising about each type, as a short story.
-//! - `tombstones`: what they cost, how stability ends them, and what happens too early.
-//! - `operations`: replication by operations, and what it needs.
-//! - `encoding`: round trips, and bytes that are no encoding.
+//! - `execution`: runs replicas that exchange states and deltas, which may be lost, delayed or
+//!   duplicated.
+//! - `model`: computes a replica's expected value from the updates that it has seen and their
+//!   causal history.
+//! - `laws`: checks that random executions of every type match the model, and that merging gives
+//!   the least upper bound.
+//! - `anomalies`: short examples of each type's surprising behaviour.
+//! - `tombstones`: the cost of tombstones, their removal once stable, and the effect of removing
+//!   them too early.
+//! - `operations`: operation-based replication and its requirements.
+//! - `encoding`: round trips and invalid input.
 
 mod anomalies;
 mod encoding;
@@ -28,7 +31,7 @@ fn bytes(text: &'static str) -> Bytes {
     Bytes::from_static(text.as_bytes())
 }
 
-/// A wall time without a logical part.
+/// Returns a timestamp with the given wall time and a logical part of zero.
 fn at(nanos: u64) -> HybridTimestamp {
     HybridTimestamp {
         wall: seedbed_sim::WallTime::from_nanos(nanos),

@@ -1,4 +1,5 @@
-//! What a replica must hold, told from the updates that it knows, without any merging.
+//! A reference model that computes a replica's expected value from the updates that it has seen,
+//! without merging.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -7,7 +8,8 @@ use bytes::Bytes;
 use super::execution::{Applied, Execution};
 use crate::crdt::{Content, DataType, Update};
 
-/// What a user must read at a replica that knows these updates, and everything that those knew.
+/// Returns the content that a user should read from a replica that has seen the `known` updates and
+/// all their causal predecessors.
 pub(super) fn content(
     data_type: DataType,
     execution: &Execution,
@@ -30,7 +32,7 @@ struct Model<'a> {
     known: &'a BTreeSet<usize>,
 }
 
-/// An update without the fields around it.
+/// The innermost update in a chain of nested field updates, together with its path.
 struct Leaf<'a> {
     number: usize,
     path: Vec<&'a Bytes>,
@@ -61,7 +63,7 @@ impl<'a> Model<'a> {
         Content::Elements(added.difference(&removed).copied().cloned().collect())
     }
 
-    /// Elements of which all latest updates are adds.
+    /// Returns the elements whose latest updates are all adds.
     fn undisputed_adds(&self) -> Content {
         let element = |number: &usize| {
             let update = &self.updates[*number].update;
@@ -84,7 +86,7 @@ impl<'a> Model<'a> {
         Content::Elements(added.map(|(element, _)| element.clone()).collect())
     }
 
-    /// What no update has replaced that knew of it.
+    /// Returns the content created by updates that no causally later update has replaced.
     fn remaining(&self) -> Content {
         let leaves: Vec<Leaf<'_>> = self.known.iter().map(|number| self.leaf(*number)).collect();
         let remaining = leaves.iter().filter(|leaf| {
@@ -110,7 +112,8 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// The fields of the map that is `depth` names down the paths of these updates.
+    /// Returns the fields of the map found by following these updates' paths to nesting level
+    /// `depth`.
     fn fields(&self, leaves: &[&Leaf<'_>], depth: usize) -> Content {
         let mut fields: BTreeMap<(&Bytes, usize), Vec<&Leaf<'_>>> = BTreeMap::new();
         for leaf in leaves {
@@ -163,8 +166,8 @@ impl<'a> Model<'a> {
         Content::Number(totals.values().sum())
     }
 
-    /// What a replica has counted up to this update: from the start, or since it learned that the
-    /// counter was removed.
+    /// Returns a replica's running total up to this update. The total is counted from the start, or
+    /// from when the replica learned that the counter had been removed.
     fn count_until(&self, leaf: &Leaf<'_>) -> i128 {
         let Applied { past, replica, .. } = &self.updates[leaf.number];
         let amount = match leaf.update {
@@ -206,7 +209,7 @@ impl<'a> Model<'a> {
         }
     }
 
-    /// Whether `newer` knew of the update `older`, and does away with what it did.
+    /// Returns whether `newer` observed the update `older` and supersedes its effect.
     fn replaces(&self, newer: &Leaf<'_>, older: &Leaf<'_>) -> bool {
         let does = match (newer.update, older.update) {
             (Update::RemoveField(_), _) => older.path.starts_with(&newer.path),
@@ -214,7 +217,8 @@ impl<'a> Model<'a> {
             (Update::Add(newest) | Update::Remove(newest), Update::Add(added)) => {
                 newer.path == older.path && newest == added
             }
-            // A replica has one total in a counter, and stores it anew each time.
+            // A counter holds one total per replica, and each update overwrites the total of the
+            // replica that made it.
             (newest, older_count) if is_count(newest) && is_count(older_count) => {
                 let replica = |leaf: &Leaf<'_>| self.updates[leaf.number].replica;
                 newer.path == older.path && replica(newer) == replica(older)

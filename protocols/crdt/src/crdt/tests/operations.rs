@@ -1,4 +1,5 @@
-//! Operations give the same values as states, if they come exactly once and in causal order.
+//! Checks that operation-based replication gives the same values as state-based replication,
+//! provided that operations are delivered exactly once and in causal order.
 
 use proptest::prelude::*;
 use proptest::sample::Index;
@@ -9,7 +10,7 @@ use crate::crdt::{
 };
 use crate::versioning::ActorId;
 
-/// A replica that gets operations, and its twin that merges states.
+/// A replica that receives operations, paired with a state-based replica for comparison.
 #[derive(Clone, Default)]
 struct Replica {
     broadcast: CausalBroadcast<SetOperation>,
@@ -36,7 +37,8 @@ proptest! {
             set.apply(&operation);
             deltas.push(if is_add { twin.add(actor, &element) } else { twin.remove(actor, &element) });
             sent.push(operation);
-            // Any operation comes, and may be applied later, or have been.
+            // Deliver an arbitrary operation, which may be a duplicate or may have to be applied
+            // later.
             let operation = received.get(&sent).clone();
             receive(&mut replicas[(replica + 1) % 3], operation, &sent, &deltas);
         }
@@ -56,7 +58,8 @@ proptest! {
     }
 }
 
-/// Applies what can be applied, and merges the deltas of the same updates into the twin.
+/// Applies every operation that is ready, and merges the corresponding deltas into the paired
+/// state-based replica.
 fn receive(
     replica: &mut Replica,
     operation: Operation<SetOperation>,

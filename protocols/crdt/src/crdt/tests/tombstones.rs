@@ -1,4 +1,5 @@
-//! What tombstones cost, how stability ends them, and what happens if they go too early.
+//! Tests of the cost of tombstones, their removal once stable, and the effect of removing them too
+//! early.
 
 use proptest::prelude::*;
 
@@ -33,12 +34,13 @@ proptest! {
         let mut whole = Execution::new(data_type);
         let mut collected = Execution::new(data_type);
         let mut stability: Vec<Stability> = vec![Stability::new(actors()); REPLICAS];
-        // In the end, everybody hears twice from everybody: the updates, and then who has them.
+        // Finally, each replica receives every other replica's state twice: first to get the
+        // updates, then to learn which replicas have them.
         let rounds = (0..3 * REPLICAS * REPLICAS).map(|round| Step::Send {
             from: round % REPLICAS,
             to: round / REPLICAS % REPLICAS,
         });
-        // Only whole states come in causal order.
+        // Only full states are guaranteed to arrive in causal order.
         let steps = steps.into_iter().filter(|step| !matches!(step, Step::Deliver { .. }));
         for step in steps.chain(rounds) {
             whole.step(&step);
@@ -111,7 +113,7 @@ fn anomaly_a_tombstone_that_goes_too_early_brings_the_element_back() {
     patient.merge(&right);
     assert!(!patient.contains(&bytes("x")));
 
-    // It goes by what it knows itself.
+    // This replica collects tombstones based only on its own knowledge.
     let hasty = &mut left;
     hasty.collect(&hasty.known().clone());
     hasty.merge(&right);
@@ -145,7 +147,8 @@ fn a_remove_stays_until_all_removes_of_the_element_are_stable() {
     left.remove(A, &bytes("x"));
     right.remove(B, &bytes("x"));
     left.merge(&right);
-    // Everybody knows of the second remove, and this add of nothing else.
+    // Both replicas have seen the second removal, but the add below is concurrent with the first
+    // removal.
     right.add(B, &bytes("x"));
     let second = [(B, 1)].into_iter().collect::<VersionVector>();
     assert_eq!(left.collect(A, &second), None);

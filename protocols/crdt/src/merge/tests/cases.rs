@@ -1,4 +1,4 @@
-//! Single merges, among them those that a simpler merge gets wrong.
+//! Tests of individual merges, including some that a simpler algorithm gets wrong.
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -17,7 +17,7 @@ fn replicas<V: ThreeWayMerge>() -> [Replica<V>; 2] {
     [ANN, BOB].map(|id| Replica::new(id, [ANN, BOB]))
 }
 
-/// Both send what they have, and then both receive it.
+/// Exchanges updates between two replicas. Both send before either receives.
 fn exchange<V: ThreeWayMerge>([ann, bob]: &mut [Replica<V>; 2]) {
     let (from_ann, from_bob) = (ann.update_for(BOB), bob.update_for(ANN));
     assert_eq!(ann.receive(from_bob), Ok(()));
@@ -42,8 +42,8 @@ fn only_a_common_ancestor_tells_a_deletion_from_an_addition() {
         "milk\neggs\n",
         "Bob added the eggs"
     );
-    // A two-way merge has no ancestor, which is the same as an empty one. It never deletes
-    // anything.
+    // A two-way merge uses no ancestor. This is equivalent to using an empty ancestor, so the merge
+    // never deletes anything.
     assert_eq!(merged("", ann, bob), "milk\neggs\n");
 }
 
@@ -134,7 +134,7 @@ fn a_conflict_in_a_text_has_both_versions_until_an_edit_resolves_it() {
     }
 }
 
-/// Otherwise text would double with each conflict around it.
+/// If both copies of the shared text were kept, each enclosing conflict would double that text.
 #[test]
 fn what_both_versions_in_a_conflict_begin_and_end_with_is_there_once() {
     assert_eq!(
@@ -204,7 +204,7 @@ fn a_replica_that_says_nothing_holds_back_collection_until_it_is_forgotten() {
     replicas[0].forget(BOB);
     assert_eq!(replicas[0].collect(), 5);
 
-    // Without changes of its own it can start again from the baseline, and otherwise it can't.
+    // The forgotten replica can restart from the baseline only if it has no local changes.
     let update = replicas[0].update_for(BOB);
     assert_eq!(late.receive(update.clone()), Err(NoCommonHistoryError));
     assert_eq!(replicas[1].receive(update), Ok(()));

@@ -1,5 +1,6 @@
-//! Random replicas that exchange versions over a network that delays, reorders, doubles and loses
-//! updates. Some of them collect versions, and the others show that this changes nothing.
+//! Randomised tests in which replicas exchange versions over a network that delays, reorders,
+//! duplicates and drops updates. The tests run with and without garbage collection to show that
+//! collection does not affect the result.
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -39,7 +40,7 @@ fn id(replica: usize) -> ActorId {
     ActorId(replica as u32)
 }
 
-/// Runs the steps, then lets everybody hear of everything, and checks that all have the same.
+/// Runs the steps, delivers every version to every replica, and checks that the replicas converge.
 fn run<V: ThreeWayMerge>(
     steps: &[Step],
     is_collecting: bool,
@@ -96,8 +97,8 @@ fn run<V: ThreeWayMerge>(
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(128) })]
 
-    /// Also where replicas merge what others have merged, and so have several latest common
-    /// ancestors.
+    /// Counts must stay exact even when replicas merge each other's merges, and so have several
+    /// latest common ancestors.
     #[test]
     fn nothing_that_is_counted_is_lost_or_counted_twice(steps in steps()) {
         let mut total = 0;

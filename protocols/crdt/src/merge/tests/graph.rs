@@ -1,4 +1,4 @@
-//! Latest common ancestors, compared with sets of ancestors.
+//! Checks latest common ancestors against explicit sets of ancestors.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,7 @@ proptest! {
     fn merge_bases_are_the_latest_common_ancestors(
         steps in prop::collection::vec((0..AUTHORS, 0..AUTHORS), 1..24),
     ) {
-        // Each author commits, or gets everything that another one has.
+        // In each step, an author either commits or receives all of another author's versions.
         let mut graphs = vec![VersionGraph::<Counter>::default(); AUTHORS];
         for (at, (author, other)) in steps.into_iter().enumerate() {
             if author == other {

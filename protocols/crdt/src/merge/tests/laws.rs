@@ -1,4 +1,5 @@
-//! Three-way merges of each type are symmetric, and keep what only one side changed.
+//! Checks that each type's three-way merge is symmetric and preserves changes made by only one
+//! side.
 
 use bytes::Bytes;
 use imbl::{OrdMap, OrdSet};

@@ -1,5 +1,5 @@
-//! What users lose that a sequence CRDT would keep. Versions tell what a text was, and not what
-//! anybody did to it.
+//! Cases in which merging loses information that a sequence CRDT would keep. Versions record the
+//! states of a text, not the edits that produced them.
 
 use ropey::Rope;
 
@@ -10,8 +10,8 @@ fn merged(base: &str, left: &str, right: &str) -> String {
     Rope::merge(&base, &left, &right).value.to_string()
 }
 
-/// A sequence CRDT without a move operation has the same result. One with moves puts the corrected
-/// paragraph at its new place.
+/// A sequence CRDT without a move operation gives the same result. A CRDT that supports moves puts
+/// the corrected paragraph at its new position.
 #[test]
 fn a_paragraph_that_one_user_moves_and_another_corrects_is_there_twice() {
     let base = "Frist paragraph.\nSecond.\nThird.\n";
@@ -23,16 +23,16 @@ fn a_paragraph_that_one_user_moves_and_another_corrects_is_there_twice() {
     );
 }
 
-/// Both users add a "!" to "Hello". In a sequence CRDT these are two letters, and both stay. Here
-/// the two texts are equal, so there is nothing to merge.
+/// Both users append "!" to "Hello". A sequence CRDT treats these as two characters and keeps both.
+/// Here the two texts are equal, so there is nothing to merge.
 #[test]
 fn what_two_users_type_alike_is_there_once() {
     assert_eq!(merged("Hello", "Hello!", "Hello!"), "Hello!");
 }
 
-/// Ann types an "o" in front of "o!", and Bob a comma behind the old "o". So the comma belongs
-/// behind both letters, and a sequence CRDT has "oo,!". But nobody can tell from "oo!" which "o" is
-/// new. Ann's seems to be the second one, in Bob's place.
+/// Ann types an "o" before "o!", and Bob types a comma after the original "o". The comma belongs
+/// after both letters, and a sequence CRDT gives "oo,!". However, "oo!" does not show which "o" is
+/// new. Ann appears to have inserted the second one, at the same position as Bob's comma.
 #[test]
 fn text_beside_equal_letters_can_end_up_between_them() {
     assert_eq!(merged("o!", "oo!", "o,!"), "o,o!");

@@ -1,10 +1,12 @@
-//! What merging promises, and what it can't keep.
+//! Tests of the guarantees and limitations of three-way merging.
 //!
-//! - `laws`: three-way merges of each type are symmetric, and keep what only one side changed.
-//! - `graph`: latest common ancestors, compared with sets of ancestors.
-//! - `convergence`: random replicas that exchange versions over a bad network, and collect them.
-//! - `cases`: single merges, among them those that a simpler merge gets wrong.
-//! - `limits`: what users lose that a sequence CRDT would keep.
+//! - `laws`: checks that each type's merge is symmetric and preserves changes made by only one
+//!   side.
+//! - `graph`: checks latest common ancestors against explicit sets of ancestors.
+//! - `convergence`: randomised tests in which replicas exchange versions over an unreliable network
+//!   and garbage-collect them.
+//! - `cases`: individual merges, including some that a simpler algorithm gets wrong.
+//! - `limits`: cases in which merging loses information that a sequence CRDT would keep.
 
 mod cases;
 mod convergence;

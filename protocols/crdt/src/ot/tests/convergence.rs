@@ -1,4 +1,4 @@
-//! Random users end with one text, in which everything stands where it was put.
+//! Tests that random edits converge to one text, with every character where it was inserted.
 
 use std::collections::BTreeMap;
 
@@ -6,7 +6,8 @@ use proptest::prelude::*;
 
 use super::network::{CLIENTS, Network, Step, steps};
 
-/// Finds two characters that one text has in the other order than an earlier one. No two are equal.
+/// Finds two characters that appear in opposite orders in two of the texts. All characters are
+/// assumed to be distinct.
 fn reordered(views: &[String]) -> Option<(char, char)> {
     let mut is_before = BTreeMap::new();
     for view in views {
@@ -26,9 +27,9 @@ fn reordered(views: &[String]) -> Option<(char, char)> {
 proptest! {
     #![proptest_config(ProptestConfig { failure_persistence: None, ..ProptestConfig::with_cases(128) })]
 
-    /// What a user saw between two characters stays between them, for everybody and at all times.
-    /// That is the weak list specification of Attiya and others, "Specification and Complexity of
-    /// Collaborative Text Editing" (PODC 2016).
+    /// Checks that once a user has seen text between two characters, the text stays between them
+    /// for all users and at all times. This is the weak list specification of Attiya et al.,
+    /// "Specification and Complexity of Collaborative Text Editing" (PODC 2016).
     #[test]
     fn all_clients_converge_and_no_two_characters_ever_trade_places(steps in steps(120)) {
         let mut network = Network::new(usize::MAX);
@@ -48,7 +49,7 @@ proptest! {
         prop_assert_eq!(reordered(&network.views), None);
     }
 
-    /// With a history of a few operations, clients get whole texts all the time.
+    /// Uses a history of only a few operations, so that clients frequently receive snapshots.
     #[test]
     fn clients_that_are_older_than_the_history_converge_and_lose_no_typed_text(
         steps in steps(120),
@@ -68,7 +69,7 @@ proptest! {
         }
     }
 
-    /// Each user types a word, letter by letter, and all of them at the same place.
+    /// Each user types a word one letter at a time, and all users start at the same position.
     #[test]
     fn words_that_are_typed_at_the_same_place_do_not_mix(steps in steps(120)) {
         let mut network = Network::new(usize::MAX);

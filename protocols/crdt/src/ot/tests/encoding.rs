@@ -1,4 +1,4 @@
-//! Encodings round-trip, and decoding accepts nothing else.
+//! Tests that encodings round-trip and that decoding rejects all other input.
 
 use proptest::prelude::*;
 
@@ -12,7 +12,8 @@ fn encoded(operation: &TextOperation) -> Vec<u8> {
     bytes
 }
 
-/// Bytes that are accepted are exactly those of the decoded operation.
+/// Checks that any input that decodes successfully is exactly the encoding of the decoded
+/// operation.
 fn check(bytes: &[u8]) -> Result<(), TestCaseError> {
     if let Ok(operation) = TextOperation::decode(bytes) {
         prop_assert_eq!(encoded(&operation), bytes);
@@ -61,7 +62,7 @@ proptest! {
     }
 }
 
-/// Stored data has this form, so it must not change by accident.
+/// Pins the encoding, which must not change by accident because stored data uses it.
 #[test]
 fn the_bytes_are_as_documented() {
     let edit = TextEdit {
@@ -79,9 +80,10 @@ fn the_bytes_are_as_documented() {
 fn each_kind_of_damage_has_its_error() {
     let cases: [(&[u8], DecodeError); 10] = [
         (&[0x80], DecodeError::Truncated),
-        // An insertion of 31 bytes, of which there is one.
+        // The insertion declares 31 bytes, but only one follows.
         (&[31 << 2 | 1, b'a'], DecodeError::Truncated),
-        // A length of 2³² or more, which would need as much memory.
+        // The declared length is at least 2³², so accepting it would require a huge amount of
+        // memory.
         (
             &[0xff, 0xff, 0xff, 0xff, 0xff, 1],
             DecodeError::InvalidInteger,

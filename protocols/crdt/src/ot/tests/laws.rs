@@ -1,25 +1,26 @@
-//! Composing and transforming agree with applying, on random texts and operations.
+//! Uses random texts and operations to check that composition and transformation are consistent
+//! with applying operations.
 
 use proptest::prelude::*;
 use ropey::Rope;
 
 use crate::ot::{Component, Side, TextEdit, TextOperation};
 
-/// Text with characters of one to four bytes, and few different ones, so that equal neighbours are
-/// frequent.
+/// Generates text with characters of one to four bytes. The alphabet is small, so adjacent
+/// characters are often equal.
 fn text(len_max: usize) -> impl Strategy<Value = String> {
     let character = prop::sample::select(vec!['a', 'b', 'ß', '→', '😅']);
     prop::collection::vec(character, 0..=len_max).prop_map(String::from_iter)
 }
 
-/// Text with lines, words and letters that are often the same.
+/// Generates text in which lines, words and letters are often repeated.
 fn lines() -> impl Strategy<Value = String> {
     let character = prop::sample::select(vec!['a', 'b', 'ß', ' ', '\n']);
     prop::collection::vec(character, 0..=30).prop_map(String::from_iter)
 }
 
-/// Components that a text of any length can cut off. Empty ones and neighbours of the same kind are
-/// among them.
+/// Generates components that can be truncated to fit a text of any length. They include empty
+/// components and adjacent components of the same kind.
 pub(super) fn components() -> impl Strategy<Value = Vec<Component>> {
     let component = prop_oneof![
         (0..6_usize).prop_map(Component::Retain),
@@ -29,7 +30,7 @@ pub(super) fn components() -> impl Strategy<Value = Vec<Component>> {
     prop::collection::vec(component, 0..8)
 }
 
-/// The components as far as a text of `len` characters goes.
+/// Builds an operation from `components`, truncated to fit a text of `len` characters.
 fn fit(components: &[Component], len: usize) -> TextOperation {
     let mut left = len;
     let mut cut = |count: &usize| {
@@ -51,7 +52,7 @@ fn applied(operation: &TextOperation, text: &Rope) -> Rope {
     text
 }
 
-/// What the components say, one character after another.
+/// Computes the expected result by applying the components one character at a time.
 fn expected(operation: &TextOperation, text: &Rope) -> String {
     let mut rest = text.chars();
     let mut result = String::new();
@@ -66,8 +67,9 @@ fn expected(operation: &TextOperation, text: &Rope) -> String {
     result
 }
 
-/// The text after two concurrent operations, by definition. A character stays unless one of them
-/// deletes it, and where both insert at the same position, the insertion of `left` comes first.
+/// Computes the expected result of two concurrent operations directly from the definition. A
+/// character is kept unless either operation deletes it. If both operations insert at the same
+/// position, the insertion from `left` comes first.
 fn merged(text: &str, left: &TextOperation, right: &TextOperation) -> String {
     let mut kept: Vec<Option<char>> = text.chars().map(Some).collect();
     let mut inserted = vec![String::new(); kept.len() + 1];
@@ -130,7 +132,7 @@ proptest! {
     fn a_difference_turns_one_text_into_the_other(
         old in lines(),
         new in lines(),
-        // Before and after what differs, up to several blocks of text are the same.
+        // The common prefix and suffix can each be several blocks long.
         same_line_counts in [0..700_usize, 0..700_usize],
     ) {
         let same = same_line_counts.map(|count| "same\n".repeat(count));
@@ -162,7 +164,7 @@ proptest! {
         prop_assert_eq!(TextOperation::default().compose(&first), first);
     }
 
-    /// Transformation property 1.
+    /// Checks transformation property 1 (TP1).
     #[test]
     fn two_operations_give_the_same_text_in_either_order(
         text in text(12),
@@ -190,8 +192,8 @@ proptest! {
         prop_assert_eq!(result, merged(&text, &left, &right));
     }
 
-    /// Two steps of one user can be composed before or after they are transformed. With deletions
-    /// this does not always hold: see `order`.
+    /// Checks that composing two of a user's edits gives the same result before and after
+    /// transformation. This does not always hold for deletions (see `order`).
     #[test]
     fn composing_and_transforming_commute_where_nothing_is_deleted(
         text in text(12),

@@ -1,12 +1,15 @@
-//! What operations, the server and its clients promise, and what needs a server.
+//! Tests that check the guarantees of operations, the server and its clients, and that show why a
+//! server is needed.
 //!
-//! - `laws`: composing and transforming agree with applying.
-//! - `order`: why a server decides on the order, and why both sides transform step by step.
-//! - `encoding`: round trips, and bytes that are no encoding.
-//! - `network`: clients and a server over a network that delays, reorders, doubles and loses.
-//! - `convergence`: random users on that network end with one text, in which everything stands
-//!   where it was put.
-//! - `sessions`: single cases of clients and the server.
+//! - `laws`: checks that composition and transformation are consistent with applying operations.
+//! - `order`: shows why a server decides the order, and why both sides transform one operation at a
+//!   time.
+//! - `encoding`: round trips and invalid input.
+//! - `network`: runs clients and a server over a network that delays, reorders, duplicates and
+//!   drops messages.
+//! - `convergence`: checks that random edits on that network converge to one text, with every
+//!   character where it was inserted.
+//! - `sessions`: individual client and server scenarios.
 
 mod convergence;
 mod encoding;

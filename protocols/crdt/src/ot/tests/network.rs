@@ -1,4 +1,4 @@
-//! Clients and a server over a network that delays, reorders, doubles and loses messages.
+//! Clients and a server on a test network that delays, reorders, duplicates and drops messages.
 
 use proptest::prelude::*;
 use proptest::sample::Index;
@@ -6,7 +6,8 @@ use proptest::sample::Index;
 use crate::ot::{Client, ClientMessage, CommittedOperation, Server, ServerMessage, TextEdit};
 use crate::versioning::ActorId;
 
-/// What may happen next. Indexes choose among the messages on their way.
+/// One step of a test run. Each `Index` that refers to a message selects from the messages in
+/// flight.
 #[derive(Clone, Debug)]
 pub(super) enum Step {
     Edit {
@@ -17,9 +18,9 @@ pub(super) enum Step {
     },
     ToServer(Index, Fate),
     ToClient(Index, Fate),
-    /// A client sends again what it waits for.
+    /// A client resends its pending request.
     Retry(usize),
-    /// The server crashes, and replays its log.
+    /// The server crashes and replays its log.
     Restart,
 }
 
@@ -63,11 +64,11 @@ pub(super) struct Network {
     log: Vec<CommittedOperation>,
     to_server: Vec<(usize, ClientMessage)>,
     to_clients: Vec<(usize, ServerMessage)>,
-    /// How many characters were typed. Each one is different.
+    /// The number of characters typed so far. Every typed character is unique.
     typed: u32,
-    /// Each text that somebody had.
+    /// Every version of the text that any participant has had.
     pub(super) views: Vec<String>,
-    /// The characters that a user deleted.
+    /// The characters that users have deleted.
     pub(super) deleted: String,
 }
 
@@ -130,7 +131,8 @@ impl Network {
         }
     }
 
-    /// Delivers everything, and lets all clients ask for the rest, until nothing is new.
+    /// Delivers all messages and makes each client request its missing operations, until all
+    /// clients are up to date.
     pub(super) fn settle(&mut self) {
         for _ in 0..3 {
             for client in 0..CLIENTS {
@@ -191,7 +193,7 @@ impl Network {
         self.views.push(self.clients[client].text().to_string());
     }
 
-    /// Every typed character that the final text must have.
+    /// Returns the characters that were typed and not deleted, which the final text must contain.
     pub(super) fn kept(&self) -> impl Iterator<Item = char> + '_ {
         let first = '一' as u32;
         let typed = (first..first + self.typed).filter_map(char::from_u32);

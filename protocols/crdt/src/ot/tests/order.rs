@@ -1,4 +1,5 @@
-//! What goes wrong without one order of operations, and where composing is no shortcut.
+//! Tests that show why operations need a single order, and why composing them before transforming
+//! is not a valid shortcut.
 
 use ropey::Rope;
 
@@ -28,13 +29,14 @@ fn text_after(text: &str, operations: &[&TextOperation]) -> String {
     text.to_string()
 }
 
-/// Transformation property 2 says that an operation comes out the same whichever of two others it
-/// is transformed against first. It does not hold. So without a server, two replicas that receive
-/// the same three operations in different orders can end with different texts.
+/// Shows that transformation property 2 (TP2) does not hold. TP2 requires that transforming an
+/// operation against two others gives the same result in either order. Without a server, two
+/// replicas that receive the same three operations in different orders can therefore end up with
+/// different texts.
 #[test]
 fn three_users_without_a_server_diverge_on_a_text_of_one_letter() {
-    // The text is "-". Ann types behind it, Bob deletes it, and Cleo types before it. Where two
-    // insertions meet, Ann's goes first.
+    // The text is "-". Ann types after it, Bob deletes it, and Cleo types before it. When two
+    // insertions are at the same position, Ann's comes first.
     let (ann, bob, cleo) = (insert(1, "a"), delete(0, 1), insert(0, "c"));
 
     let ann_then_bob = bob.transform(&ann, Side::Right);
@@ -50,16 +52,16 @@ fn three_users_without_a_server_diverge_on_a_text_of_one_letter() {
     let other = text_after("-", &[&bob, &bob_then_ann, &after_bob]);
     assert_eq!((one.as_str(), other.as_str()), ("ca", "ac"));
 
-    // Two operations alone never diverge.
+    // With only two operations, the texts never diverge.
     assert_eq!(
         text_after("-", &[&ann, &ann_then_bob]),
         text_after("-", &[&bob, &bob_then_ann])
     );
 }
 
-/// A composed operation no longer tells that the deletion came first, and everything in the deleted
-/// part was at one place when the new text was typed. So the server and the clients transform
-/// against the same operations, one after another, and never against a composed history.
+/// Composing a deletion with an insertion loses the fact that the deleted range had already
+/// collapsed to one position when the new text was typed. The server and the clients therefore
+/// transform against the same operations one at a time, and never against a composed history.
 #[test]
 fn a_deletion_composed_with_typing_is_transformed_otherwise_than_the_two() {
     let (deletion, typing) = (delete(0, 2), insert(0, "new"));

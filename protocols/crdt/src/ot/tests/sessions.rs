@@ -1,4 +1,4 @@
-//! Single cases of clients and the server.
+//! Tests of specific interactions between clients and the server.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ fn typed(position: usize, insert: &str) -> TextEdit {
     }
 }
 
-/// A submission that no client has made.
+/// Builds a submission directly, without using a client.
 fn submission(counter: u64, base: u64, edit: TextEdit) -> ClientMessage {
     ClientMessage::Submit {
         id: Dot {
@@ -71,7 +71,7 @@ fn an_operation_that_is_sent_again_is_applied_once_and_answered_again() {
         .expect("in range")
         .expect("sent at once");
     submit(&mut server, &message);
-    // The answer is lost.
+    // The response is lost.
     assert_eq!(client.pending(), message);
     let reply = submit(&mut server, &message);
     assert_eq!(reply.committed, None);
@@ -126,7 +126,7 @@ fn messages_that_make_no_sense_are_refused_and_change_nothing() {
     let last = Revision(1);
     let cases = [
         (submission(2, 1, typed(5, "x")), out_of_range.into()),
-        // Made for a text that was empty.
+        // This operation is based on revision 0, when the text was empty.
         (submission(2, 0, typed(1, "x")), out_of_range.into()),
         (
             submission(2, 9, typed(0, "x")),

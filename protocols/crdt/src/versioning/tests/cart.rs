@@ -1,25 +1,25 @@
-//! Two clients and a shopping cart on one replica: figures 5-13 and 5-14 of "Designing
+//! Two clients share a shopping cart on one replica, as in figures 5-13 and 5-14 of "Designing
 //! Data-Intensive Applications".
 
 use crate::versioning::{ActorId, Dot, DottedVersions, HistoryGraph, VersionId, VersionVector};
 
 const REPLICA: ActorId = ActorId(1);
 
-/// The cart, and what each client knows of it.
+/// The cart, and each client's view of it.
 #[derive(Default)]
 struct Shop {
     cart: DottedVersions<&'static str>,
     history: HistoryGraph,
-    /// The versions in the graph, by counter from 1.
+    /// The versions in the graph, in order of their counters, which start at 1.
     versions: Vec<VersionId>,
     contexts: [VersionVector; 2],
-    /// The siblings that each client got with its last answer.
+    /// The siblings that each client received in its last response.
     seen: [Vec<VersionId>; 2],
 }
 
 impl Shop {
-    /// Writes what `client` has in its cart. Returns the counters of all stored values with the
-    /// values, oldest first.
+    /// Writes `items` as the cart of `client`. Returns all stored values with their counters,
+    /// oldest first.
     fn put(&mut self, client: usize, items: &'static str) -> Vec<(u64, &'static str)> {
         self.cart.put(&self.contexts[client], items, REPLICA);
         self.versions
@@ -102,7 +102,7 @@ fn the_union_of_the_carts_has_every_item() {
     assert_eq!(cart.values(), [&"bacon, eggs, flour, ham, milk"]);
     assert_eq!(cart.context(), shop.cart.context());
 
-    // A client writes the result back, with what it has read, and the conflict is over.
+    // A client resolves the conflict by writing the result back with the context that it has read.
     let (context, resolved) = (cart.context(), *cart.values()[0]);
     shop.cart.put(&context, resolved, REPLICA);
     assert_eq!(shop.cart.values(), [&resolved]);

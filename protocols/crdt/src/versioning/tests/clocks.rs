@@ -1,4 +1,4 @@
-//! Lamport clocks and hybrid logical clocks never go back, and respect causality.
+//! Checks that Lamport clocks and hybrid logical clocks never go backwards and respect causality.
 
 use std::collections::BTreeSet;
 
@@ -9,13 +9,14 @@ use crate::versioning::{ActorId, ClockAheadError, HybridClock, HybridTimestamp, 
 
 const ACTORS: usize = 3;
 
-/// An event, whose timestamp any later event can receive.
+/// An event whose timestamp any later event can receive.
 #[derive(Clone, Debug)]
 struct Event {
     actor: usize,
-    /// Real time since the event before it.
+    /// The real time that has passed since the previous event.
     passed_nanos: u64,
-    /// Picks the earlier event whose message it receives; none for a local event.
+    /// The index of the earlier event whose message this event receives, or `None` for a local
+    /// event.
     received: Option<prop::sample::Index>,
 }
 
@@ -30,7 +31,7 @@ fn events() -> impl Strategy<Value = Vec<Event>> {
     prop::collection::vec(event, 0..40)
 }
 
-/// The wall time and the counter of a received timestamp, if one is received.
+/// Generates the wall time and counter of an optional received timestamp.
 fn received() -> impl Strategy<Value = Option<(u64, u32)>> {
     prop::option::of((0..200_u64, 0..3_u32))
 }
@@ -55,7 +56,7 @@ proptest! {
             let now = WallTime::from_nanos(real_nanos + ahead_nanos[actor]);
             let received = received.filter(|_| event > 0).map(|pick| pick.index(event));
             let timestamp = match received.map(|sent| timestamps[sent]) {
-                // Clocks that are off by less than the bound are never refused.
+                // Timestamps from clocks that are off by less than the bound are never rejected.
                 Some((sent, sent_hybrid)) => (
                     lamport[actor].receive(sent),
                     hybrid[actor].receive(sent_hybrid, now).expect("within the bound"),
@@ -88,7 +89,7 @@ proptest! {
         let mut clock = HybridClock::new(bound);
         let mut latest_now = WallTime::ZERO;
         for (now, received) in readings {
-            // The wall clock jumps as it likes.
+            // The wall clock can jump arbitrarily.
             let now = WallTime::from_nanos(now);
             latest_now = latest_now.max(now);
             let before = clock.latest();
@@ -103,7 +104,7 @@ proptest! {
             };
             match timestamp {
                 Ok(timestamp) => prop_assert!(timestamp > before),
-                // A refused timestamp changes nothing.
+                // A rejected timestamp leaves the clock unchanged.
                 Err(_) => prop_assert_eq!(clock.latest(), before),
             }
             prop_assert!(clock.latest().wall <= latest_now + bound);

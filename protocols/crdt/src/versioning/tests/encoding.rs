@@ -1,4 +1,4 @@
-//! Encodings round-trip, and decoding accepts nothing else.
+//! Checks that encodings round-trip and that decoding rejects all other input.
 
 use std::fmt::Debug;
 
@@ -11,7 +11,7 @@ use crate::versioning::{
     VectorVersions, VersionVector,
 };
 
-/// The types with an encoding.
+/// A type that has a binary encoding.
 trait Encoding: Sized + PartialEq + Debug {
     fn encoded(&self) -> Vec<u8>;
     fn decoded(bytes: &[u8]) -> Result<Self, DecodeError>;
@@ -40,8 +40,8 @@ encodings!(
     SharedVectorVersions<Bytes>
 );
 
-/// The value comes back from its encoding, and from no part of it, nor from more. Where a changed
-/// byte gives another value, that value has exactly this encoding.
+/// Checks that a value decodes from its encoding, but not from a truncated or extended copy. If
+/// changing a byte yields another valid value, that value must encode to exactly the changed bytes.
 fn check<T: Encoding>(value: &T, change: u8) -> Result<(), TestCaseError> {
     let bytes = value.encoded();
     let decoded = T::decoded(&bytes);
@@ -66,7 +66,7 @@ fn check_garbage<T: Encoding>(bytes: &[u8]) -> Result<(), TestCaseError> {
     Ok(())
 }
 
-/// What is read in place is what the decoded sets say.
+/// Checks that reading the encoded sets in place gives the same results as using the decoded sets.
 fn check_in_place(
     one: &DottedVersions<Bytes>,
     other: &DottedVersions<Bytes>,
@@ -82,7 +82,7 @@ fn check_in_place(
     Ok(())
 }
 
-/// A write by an actor, with or without what is stored as its context.
+/// A write by an actor, which may or may not use the stored versions as its context.
 #[derive(Clone, Debug)]
 struct Write {
     actor: Option<ActorId>,
@@ -102,7 +102,8 @@ fn writes() -> impl Strategy<Value = Vec<Write>> {
     prop::collection::vec(write, 0..8)
 }
 
-/// Mostly small numbers, so that counts and lengths are often plausible.
+/// Generates random bytes that are mostly small numbers, so that counts and lengths are often
+/// plausible.
 fn garbage() -> impl Strategy<Value = Vec<u8>> {
     prop::collection::vec(
         prop_oneof![4 => Just(0), 2 => Just(1), 1 => any::<u8>()],
@@ -126,7 +127,7 @@ proptest! {
         for Write { actor, has_read, value } in writes {
             let context = if has_read { dotted.context() } else { none.clone() };
             check_in_place(&dotted, &replica)?;
-            // It lags behind by some writes.
+            // The other replica lags behind by a few writes.
             if !has_read {
                 replica.merge(&dotted);
             }
@@ -158,7 +159,7 @@ proptest! {
     }
 }
 
-/// Stored data has this form, so it must not change by accident.
+/// Stored data uses this format, so the format must not change by accident.
 #[test]
 fn the_bytes_are_as_documented() {
     let mut versions = DottedVersions::default();
@@ -180,7 +181,7 @@ fn each_kind_of_damage_has_its_error() {
     let entry = |actor: u8, counter: u8| [actor, 0, 0, 0, counter, 0, 0, 0, 0, 0, 0, 0];
     let vector =
         |entries: &[[u8; 12]]| [&[entries.len() as u8, 0, 0, 0], &entries.concat()[..]].concat();
-    // A count that would need 48 GB is refused before anything is allocated.
+    // A count that would need 48 GB is rejected before anything is allocated.
     let too_many = DecodeError::Truncated {
         needed: 12 * u64::from(u32::MAX),
         left: 0,
@@ -194,7 +195,7 @@ fn each_kind_of_damage_has_its_error() {
     let zero = DecodeError::ZeroCounter(ActorId(3));
     assert_eq!(VersionVector::decode(&vector(&[entry(3, 0)])), Err(zero));
 
-    // One entry whose values have these counters.
+    // This encodes a single entry whose values have the given counters.
     let dotted = |counters: &[u8]| {
         let mut bytes = vector(&[entry(4, 5)]);
         bytes.extend([counters.len() as u8, 0, 0, 0]);

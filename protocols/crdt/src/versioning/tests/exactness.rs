@@ -1,5 +1,5 @@
-//! Dotted version vectors keep exactly the writes that nobody replaced. The designs before them
-//! fail in known ways.
+//! Checks that dotted version vectors keep exactly the writes that have not been replaced, and that
+//! the earlier designs fail in their known ways.
 
 use proptest::prelude::*;
 use seedbed_sim::{Span, WallTime};
@@ -108,8 +108,8 @@ fn two_clients_that_take_turns_make_siblings_explode_without_dots() {
     let mut shared = SharedVectorVersions::default();
     let mut dotted = DottedVersions::default();
     let replica = ActorId(1);
-    // Each client knows what was stored after its own last write, so it lacks one write: the other
-    // client's last.
+    // Each client knows the state after its own last write, so it is missing only the other
+    // client's last write.
     let mut shared_contexts = [VersionVector::default(), VersionVector::default()];
     let mut dotted_contexts = shared_contexts.clone();
     for write in 0..100 {
@@ -146,8 +146,8 @@ fn pruning_makes_a_replaced_version_a_false_sibling() {
     let mut stale = VectorVersions::default();
     stale.put(&VersionVector::default(), 0, ActorId(0));
     times.record(ActorId(0), at_second(0));
-    // Fifty more clients replace the version, one after the other, at a replica that the other one
-    // can't reach.
+    // Fifty more clients each overwrite the previous version, on a replica that is cut off from the
+    // other replica.
     let mut current = stale.clone();
     for client in 1..=50 {
         current.put(&current.context(), client, ActorId(client));
@@ -170,7 +170,7 @@ fn pruning_makes_a_replaced_version_a_false_sibling() {
 fn pruning_can_lose_a_write_that_was_not_replicated_in_time() {
     let vector =
         |counters: [u64; 2]| -> VersionVector { (0..).map(ActorId).zip(counters).collect() };
-    // Each has a write of its own actor that the other one lacks.
+    // Each vector contains a write by its own actor that is missing from the other vector.
     let (mut left, mut right) = (vector([2, 1]), vector([1, 2]));
     assert_eq!(left.compare(&right), Causality::Concurrent);
     let limits = PruneLimits {
@@ -194,7 +194,7 @@ fn vectors_are_pruned_by_length_and_age() {
         young: Span::from_secs(20),
         old: Span::from_secs(100),
     };
-    // Actor n was last updated in second 10 · n.
+    // Actor n made its last update at second 10 · n.
     let removes = |actors: u32, now: u32, expected: &[u32], why: &str| {
         let mut vector: VersionVector = (1..=actors).map(|actor| (ActorId(actor), 1)).collect();
         let mut times = UpdateTimes::default();

@@ -1,7 +1,8 @@
-//! Runs replicas and clients, and a model beside them.
+//! Runs replicas and clients alongside a reference model.
 //!
 //! In the model, a write is a number, and its causal past is the set of all writes that its client
-//! knew of. A replica must hold the writes that it knows and that are in the past of no other one.
+//! knew of. A replica must hold every write that it knows of, except those in the causal past of
+//! another such write, and must hold nothing else.
 
 use std::collections::BTreeSet;
 
@@ -17,13 +18,13 @@ pub(super) const CLIENTS: usize = 4;
 /// One step of an execution.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Step {
-    /// The client reads, and forgets what it had read before.
+    /// The client reads, discarding the context of its earlier reads.
     Read { client: usize, replica: usize },
-    /// The client reads from one more replica, as for a quorum.
+    /// The client reads from an additional replica, as in a quorum read.
     ReadMore { client: usize, replica: usize },
-    /// The client writes with the context that it has.
+    /// The client writes with its current context.
     Write { client: usize, replica: usize },
-    /// A replica gets everything that another one has.
+    /// A replica receives another replica's full state.
     Replicate { from: usize, to: usize },
 }
 
@@ -38,7 +39,8 @@ pub(super) fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step, 0..40)
 }
 
-/// What a clock must say of two histories that stand for these sets.
+/// Returns the expected causal relationship between two histories that represent these sets of
+/// events.
 pub(super) fn inclusion<T: Ord>(left: &BTreeSet<T>, right: &BTreeSet<T>) -> Causality {
     match (left.is_subset(right), right.is_subset(left)) {
         (true, true) => Causality::Equal,
@@ -48,17 +50,17 @@ pub(super) fn inclusion<T: Ord>(left: &BTreeSet<T>, right: &BTreeSet<T>) -> Caus
     }
 }
 
-/// Who has entries in the vectors.
+/// The kind of node that has entries in the vectors.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Actors {
-    /// A write is an event of the replica that accepts it.
+    /// Each write counts as an event of the replica that accepts it.
     Replicas,
-    /// A write is an event of its client, which knows its own earlier writes and never forgets what
-    /// it has read.
+    /// Each write counts as an event of the client that issues it. A client knows its own earlier
+    /// writes and never forgets what it has read.
     Clients,
 }
 
-/// The designs under test.
+/// The interface of the designs under test.
 pub(super) trait Versions: Clone + Default {
     fn context(&self) -> VersionVector;
     fn put(&mut self, context: &VersionVector, value: usize, actor: ActorId);
@@ -87,20 +89,20 @@ macro_rules! designs {
 
 designs!(DottedVersions, VectorVersions, SharedVectorVersions);
 
-/// The state of a replica or a client, and the writes that it knows by the model.
+/// The state of a replica or a client, together with the writes that the model says it has seen.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Node<S> {
     pub(super) state: S,
     pub(super) known: BTreeSet<usize>,
 }
 
-/// A replica that does not hold what it should.
+/// A difference between a replica's values and the model.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Mismatch {
     pub(super) replica: usize,
-    /// Writes that nobody replaced, and that the replica lacks.
+    /// The writes that were never replaced but are missing from the replica.
     pub(super) lost: Vec<usize>,
-    /// Writes that were replaced, and that the replica still holds.
+    /// The writes that were replaced but are still on the replica.
     pub(super) false_siblings: Vec<usize>,
 }
 
@@ -122,7 +124,7 @@ impl<S: Versions> Execution<S> {
         }
     }
 
-    /// Runs all steps, and checks the replicas after each.
+    /// Runs all steps, checking the replicas after each one.
     pub(super) fn run(actors: Actors, steps: &[Step]) -> Result<Self, Mismatch> {
         let mut execution = Self::new(actors);
         for step in steps {

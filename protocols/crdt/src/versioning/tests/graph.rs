@@ -1,4 +1,4 @@
-//! The graph of versions, compared with sets of ancestors.
+//! Checks the version graph against explicit sets of ancestors.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use proptest::prelude::*;
 
 use crate::versioning::{HistoryGraph, VersionId};
 
-/// For each version, which of the versions before it were replaced.
+/// Generates, for each version, the list of earlier versions that it replaces.
 fn replaced() -> impl Strategy<Value = Vec<Vec<usize>>> {
     let version = prop::collection::vec(any::<prop::sample::Index>(), 0..3);
     prop::collection::vec(version, 0..12).prop_map(|versions| {

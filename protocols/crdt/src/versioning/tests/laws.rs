@@ -1,5 +1,5 @@
-//! Joining vectors and merging sets give least upper bounds: that makes the order of messages, and
-//! duplicates, irrelevant.
+//! Checks that joining vectors and merging sets give least upper bounds, which makes message order
+//! and duplicates irrelevant.
 
 use std::collections::BTreeSet;
 
@@ -19,7 +19,7 @@ fn joined(left: &VersionVector, right: &VersionVector) -> VersionVector {
     joined
 }
 
-/// The events that a vector stands for.
+/// Returns the set of events that a vector represents.
 fn events(vector: &VersionVector) -> BTreeSet<Dot> {
     let dots = |(actor, counter)| (1..=counter).map(move |counter| Dot { actor, counter });
     vector.iter().flat_map(dots).collect()
@@ -92,21 +92,24 @@ fn merged(left: &DottedVersions<usize>, right: &DottedVersions<usize>) -> Dotted
     merged
 }
 
-/// The timestamp of a write, given the causal past of each write.
+/// A function that computes a write's timestamp from the causal pasts of all writes.
 type Timestamp = fn(&[BTreeSet<usize>], usize) -> usize;
 
-/// Has little to do with when a write happened, and is often equal for two.
+/// Returns a timestamp that bears little relation to when the write happened. Two writes often get
+/// the same timestamp.
 fn by_skewed_clock(_: &[BTreeSet<usize>], write: usize) -> usize {
     write * 7 % 5
 }
 
-/// Greater for each write than for those that its client knew of, like a Lamport timestamp.
+/// Returns a timestamp that is greater than those of all writes in the causal past, like a Lamport
+/// timestamp.
 fn by_size_of_the_past(pasts: &[BTreeSet<usize>], write: usize) -> usize {
     pasts[write].len()
 }
 
-/// An execution in which after each step a replica may keep only the latest write: the one that
-/// `choices` has for the step, if there is such a replica.
+/// Runs an execution in which, after each step, one replica may discard all but its latest write.
+/// `choices` gives the index of that replica for each step. If the index is out of range, nothing
+/// is discarded.
 fn last_write_wins(
     steps: &[Step],
     choices: &[usize],
@@ -131,7 +134,7 @@ fn the_latest_write_by_timestamp_can_be_an_older_one_of_its_replica() {
     let replica = ActorId(1);
     let by_timestamp = |left: &(u32, &str), right: &(u32, &str)| left.0.cmp(&right.0);
     let mut versions = DottedVersions::default();
-    // The client of the second write has a clock that is behind.
+    // The second writer's clock is behind.
     versions.put(&VersionVector::default(), (20, "first"), replica);
     versions.put(&VersionVector::default(), (10, "second"), replica);
     assert_eq!(versions.last(by_timestamp), Some(&(20, "first")));

@@ -1,15 +1,16 @@
-//! What versions promise, and where the older designs fail.
+//! Tests of the guarantees of versioning, and of the cases in which the older designs fail.
 //!
-//! - `execution`: runs replicas and clients beside a model that knows the causal past of each write
+//! - `execution`: runs replicas and clients alongside a model that stores each write's causal past
 //!   as a set.
-//! - `exactness`: random executions agree with the model, and those in which older designs are
-//!   known to fail.
-//! - `laws`: joining and merging are least upper bounds.
-//! - `cart`: the shopping cart of figure 5-13 of "Designing Data-Intensive Applications".
-//! - `siblings`: comparing sets, choosing one sibling, and reconciling siblings.
-//! - `encoding`: round trips, and bytes that are no encoding.
-//! - `clocks`: Lamport clocks and hybrid logical clocks.
-//! - `graph`: the graph of versions.
+//! - `exactness`: checks random executions against the model, and reproduces the known failures of
+//!   the older designs.
+//! - `laws`: checks that joining and merging give least upper bounds.
+//! - `cart`: reproduces the shopping cart in figure 5-13 of "Designing Data-Intensive
+//!   Applications".
+//! - `siblings`: tests comparing sets, choosing one sibling, and reconciling siblings.
+//! - `encoding`: tests round trips and invalid encodings.
+//! - `clocks`: tests Lamport clocks and hybrid logical clocks.
+//! - `graph`: tests the version graph.
 
 mod cart;
 mod clocks;

@@ -1,4 +1,5 @@
-//! Compares sets of versions, and resolves their siblings, on the states of random executions.
+//! Tests of comparing version sets and resolving their siblings, using states from random
+//! executions.
 
 use proptest::prelude::*;
 
@@ -56,7 +57,7 @@ proptest! {
 
     #[test]
     fn the_last_value_wins_and_keeps_its_dot(set in sets()) {
-        // This order differs from the values' own, and has ties.
+        // This order differs from the values' natural order and has ties.
         let rank = |value: &usize| value % 3;
         let order = |left: &usize, right: &usize| rank(left).cmp(&rank(right));
         let winner = set.iter().max_by_key(|(dot, value)| (rank(value), **value, *dot));

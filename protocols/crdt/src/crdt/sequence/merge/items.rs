@@ -1,17 +1,17 @@
-//! The characters that concurrent edits refer to, in the order of the document.
+//! The characters that concurrent edits refer to, in document order.
 //!
-//! Items are the nodes of a treap: a search tree by position that is a heap by priority, and so
-//! balanced. The priority is a hash of the node's index. Nodes never move, so an index of
-//! characters leads to them, and sums of lengths lead from a node to its position.
+//! Items are stored in a treap: a search tree ordered by position, which stays balanced because it
+//! is also a heap ordered by priority. A node's priority is a hash of its index. Nodes never move,
+//! so an index can map characters to nodes. A node's position is computed from the subtree lengths.
 
 use std::collections::BTreeMap;
 use std::ops::{Add, Sub};
 
-/// A character: the number of the event that inserted it, or [`BASE`] and an index for those of the
-/// text in which the merge started.
+/// A character's ID, which is the number of the event that inserted it. A character in the merge's
+/// initial text has the ID [`BASE`] plus its index.
 pub(super) type CharacterId = u32;
 
-/// The first character of the text in which the merge started.
+/// The ID of the first character in the merge's initial text.
 pub(super) const BASE: CharacterId = 1 << 31;
 
 /// The index of a node.
@@ -19,39 +19,42 @@ pub(super) type NodeId = u32;
 
 const NONE: NodeId = NodeId::MAX;
 
-/// Consecutive characters that one run inserted.
+/// Consecutive characters inserted by a single run.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Item {
     pub(super) first: CharacterId,
     pub(super) length: u32,
-    /// The character that the first one was inserted after. Each other one follows its neighbour.
+    /// The character after which the item's first character was inserted. Each remaining character
+    /// follows its left neighbour.
     pub(super) left: Option<CharacterId>,
-    /// The character that the first one was inserted before, if that matters for their order.
+    /// The character before which the item's first character was inserted, if that affects their
+    /// order.
     pub(super) right: Option<CharacterId>,
-    /// What decides between concurrent insertions: a timestamp and the actor.
+    /// The timestamp and actor, which break ties between concurrent insertions.
     pub(super) stamp: (u32, u32),
     pub(super) state: State,
 }
 
-/// Which versions contain the characters of an item.
+/// Records which versions contain an item's characters.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct State {
-    /// Whether the prepared version has the insertion.
+    /// Whether the prepared version includes the insertion.
     pub(super) is_inserted: bool,
-    /// How many deletions the prepared version has: concurrent ones can delete the same character.
+    /// The number of deletions in the prepared version. Concurrent edits can delete the same
+    /// character more than once.
     pub(super) deletions: u32,
-    /// Whether any version has a deletion.
+    /// Whether the characters have been deleted in any version.
     pub(super) is_deleted: bool,
 }
 
-/// Numbers of characters.
+/// The length of a range of items, measured in three different ways.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Lengths {
-    /// With those that are deleted or not yet inserted.
+    /// The number of characters, including those that are deleted or not yet inserted.
     pub(super) all: u32,
-    /// In the text of the prepared version.
+    /// The number of characters visible in the prepared version.
     pub(super) prepared: u32,
-    /// In the text of the document.
+    /// The number of characters visible in the document's current text.
     pub(super) current: u32,
 }
 
@@ -80,7 +83,7 @@ impl Sub for Lengths {
 }
 
 impl Item {
-    /// The last character.
+    /// Returns the ID of the item's last character.
     pub(super) fn last(&self) -> CharacterId {
         self.first + self.length - 1
     }
@@ -105,7 +108,7 @@ struct Node {
     parent: NodeId,
     left: NodeId,
     right: NodeId,
-    /// Of the item and the two subtrees.
+    /// The total lengths of this item and both subtrees.
     sum: Lengths,
 }
 
@@ -114,12 +117,12 @@ struct Node {
 pub(super) struct Items {
     nodes: Vec<Node>,
     root: NodeId,
-    /// The nodes by their first characters.
+    /// Maps the first character of each item to its node.
     by_character: BTreeMap<CharacterId, NodeId>,
 }
 
 impl Items {
-    /// A sequence of one item.
+    /// Creates a sequence containing a single item.
     pub(super) fn new(item: Item) -> Self {
         let mut items = Self {
             nodes: Vec::new(),
@@ -134,19 +137,20 @@ impl Items {
         &self.nodes[node as usize].item
     }
 
-    /// The lengths of the whole sequence.
+    /// Returns the lengths of the whole sequence.
     pub(super) fn total(&self) -> Lengths {
         self.sum(self.root)
     }
 
-    /// The node of a character, and the index of the character in it.
+    /// Returns the node that holds `character`, and the character's index within that node.
     pub(super) fn find(&self, character: CharacterId) -> (NodeId, u32) {
         let mut up_to = self.by_character.range(..=character);
         let (first, node) = up_to.next_back().expect("the character was inserted");
         (*node, character - first)
     }
 
-    /// The node and index of the character at `position` of the prepared text.
+    /// Returns the node that holds the character at `position` in the prepared text, and the
+    /// character's index within that node.
     pub(super) fn find_prepared(&self, mut position: u32) -> (NodeId, u32) {
         let mut node = self.root;
         loop {
@@ -166,7 +170,7 @@ impl Items {
         }
     }
 
-    /// The lengths of all that precedes an item.
+    /// Returns the total lengths of the items before `node`.
     pub(super) fn before(&self, node: NodeId) -> Lengths {
         let mut before = self.sum(self.nodes[node as usize].left);
         let mut child = node;
@@ -181,7 +185,7 @@ impl Items {
         before
     }
 
-    /// The item after this one, or the first of all.
+    /// Returns the node after `node`, or the first node if `node` is `None`.
     pub(super) fn following(&self, node: Option<NodeId>) -> Option<NodeId> {
         let Some(node) = node else {
             return Some(self.leftmost(self.root));
@@ -198,7 +202,7 @@ impl Items {
         (parent != NONE).then_some(parent)
     }
 
-    /// Inserts an item after this one, or before all others.
+    /// Inserts an item after `node`, or at the start if `node` is `None`.
     pub(super) fn insert_after(&mut self, node: Option<NodeId>, item: Item) -> NodeId {
         let (parent, is_left) = match node {
             None => (self.leftmost(self.root), true),
@@ -221,8 +225,8 @@ impl Items {
         new
     }
 
-    /// Cuts an item before its character at `index`, and returns the second half. The first keeps
-    /// the node.
+    /// Splits an item before the character at `index`, and returns the node of the second half. The
+    /// first half stays in the original node.
     pub(super) fn split(&mut self, node: NodeId, index: u32) -> NodeId {
         let first = &mut self.nodes[node as usize].item;
         let mut second = *first;
@@ -236,7 +240,7 @@ impl Items {
         self.insert_after(Some(node), second)
     }
 
-    /// Changes the state of `length` characters from `first` on, which must all exist.
+    /// Changes the state of `length` characters starting at `first`. All of them must exist.
     pub(super) fn change(&mut self, first: CharacterId, length: u32, change: impl Fn(&mut State)) {
         let end = first + length;
         let mut next = first;
@@ -287,7 +291,7 @@ impl Items {
         self.nodes[node as usize].sum = sum;
     }
 
-    /// Updates the sums of a node and all above it.
+    /// Recomputes the subtree lengths of a node and all its ancestors.
     fn update_sums(&mut self, mut node: NodeId) {
         while node != NONE {
             self.update_sum(node);
@@ -300,7 +304,7 @@ impl Items {
         parent != NONE && priority(node) > priority(parent)
     }
 
-    /// Makes a node the parent of its parent, and keeps the order of the sequence.
+    /// Rotates a node above its parent, preserving the order of the sequence.
     fn rotate_up(&mut self, node: NodeId) {
         let parent = self.nodes[node as usize].parent;
         let above = self.nodes[parent as usize].parent;
@@ -333,7 +337,8 @@ impl Items {
     }
 }
 
-/// Spreads the indexes of nodes evenly: the finalizer of MurmurHash3, which maps no two to one.
+/// Hashes a node index with the MurmurHash3 finalizer, which spreads values evenly and has no
+/// collisions.
 fn priority(node: NodeId) -> u32 {
     let mut hash = node;
     hash = (hash ^ (hash >> 16)).wrapping_mul(0x85eb_ca6b);

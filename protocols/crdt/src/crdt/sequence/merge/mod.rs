@@ -1,9 +1,8 @@
 //! Merging concurrent edits.
 //!
-//! An edit says where it happened in the text that its author saw. If that is not the text of this
-//! replica, because others have edited it concurrently, the position has to be translated. The
-//! method is that of Gentle and Kleppmann, "Collaborative Text Editing with Eg-walker: Better,
-//! Faster, Smaller" (2024):
+//! An edit's position refers to the text that its author saw. If concurrent edits have made this
+//! replica's text different, the position must be translated. The method comes from Gentle and
+//! Kleppmann, "Collaborative Text Editing with Eg-walker: Better, Faster, Smaller" (2024):
 //!
 //! ```text
 //!   start ──┬── "ab" at 0 ──┬── delete 1 at 0       start: the latest version that all
@@ -13,11 +12,11 @@
 //!   current version:  all events so far, which is the text of the document
 //! ```
 //!
-//! The events since the start are replayed once, on a [sequence of items](items::Items) that knows
-//! for each character whether the two versions contain it. An edit's position is looked up in the
-//! prepared version, and its effect has the position of the same place in the current one. So the
-//! state that other data types keep for ever, an identifier for each character and a tombstone for
-//! each deleted one, is here only while edits are concurrent.
+//! The events since the start are replayed once on a [sequence of items](items::Items), which
+//! records whether each of the two versions contains each character. An edit's position is looked
+//! up in the prepared version and mapped to the corresponding position in the current version.
+//! Other data types permanently store an identifier for each character and a tombstone for each
+//! deleted character. Here, that state exists only while edits are concurrent.
 
 mod items;
 mod start;
@@ -35,33 +34,35 @@ use crate::versioning::{Dot, VersionVector};
 
 pub(super) use self::start::{find_stable, find_start};
 
-/// What an edit does to the current text.
+/// The effect of an edit on the current text.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Effect {
-    /// Its characters are inserted before this position.
+    /// The edit's characters are inserted before this position.
     Insert(usize),
     /// The characters at these positions are deleted.
     Delete(Range<usize>),
 }
 
-/// The events since a version that all of them know, and the characters that they refer to.
+/// The state of a merge, which holds the events since a common start version and the characters
+/// that they refer to.
 #[derive(Clone, Debug)]
 pub(super) struct Merge {
     order: InsertionOrder,
     start: CommonVersion,
-    /// All events that have been replayed, and those before the start.
+    /// The version that contains `start` and all replayed events.
     version: VersionVector,
-    /// The numbers of events that don't follow the event of the same actor before them.
+    /// Maps events to their event numbers. An event is omitted if it was replayed directly after
+    /// its actor's previous event.
     numbers: BTreeMap<Dot, EventNumber>,
     versions: Versions,
-    /// Sorted by event.
+    /// The replayed edits, sorted by event number.
     edits: Vec<Edit>,
     items: Items,
-    /// Latest events of the prepared version.
+    /// The latest events of the prepared version.
     prepared: Vec<EventNumber>,
 }
 
-/// Which characters some events have inserted or deleted.
+/// The characters that a range of events inserted or deleted.
 #[derive(Clone, Debug)]
 struct Edit {
     events: Range<EventNumber>,
@@ -69,7 +70,8 @@ struct Edit {
     kind: RunKind,
 }
 
-/// Characters of the text at the start, whose length is not known: more than any document has.
+/// A placeholder for the unknown length of the text at the start of a merge. It exceeds the length
+/// of any document.
 const START_LENGTH: u32 = 1 << 30;
 
 impl Merge {
@@ -98,7 +100,7 @@ impl Merge {
         }
     }
 
-    /// Whether the author of the change knew the version in which this merge started.
+    /// Returns whether the author of `change` had seen the version at which this merge started.
     pub(super) fn can_add(&self, change: &Change<'_>) -> bool {
         self.start.is_known_to(change)
     }
@@ -107,7 +109,7 @@ impl Merge {
         &self.version
     }
 
-    /// Replays events that the document has and the merge has not.
+    /// Replays the events in `history` that the merge has not seen yet.
     pub(super) fn catch_up(&mut self, history: &History) {
         for change in history.changes_since(&self.version) {
             self.prepare(&change);
@@ -115,8 +117,8 @@ impl Merge {
         }
     }
 
-    /// Makes the version that the author of the change saw the prepared one. Returns the length of
-    /// its text, given that of the current one.
+    /// Moves the prepared version to the version that the author of `change` saw. Returns the
+    /// length of the prepared text, which is meaningful only relative to `current_length`.
     pub(super) fn prepare(&mut self, change: &Change<'_>) -> usize {
         let known = change.predecessor().into_iter();
         let known = known.chain(change.parents.iter().copied());
@@ -140,12 +142,12 @@ impl Merge {
         self.items.total().prepared as usize
     }
 
-    /// The length that [`prepare`](Self::prepare) returns for the current text.
+    /// Returns the length that [`prepare`](Self::prepare) would return for the current text.
     pub(super) fn current_length(&self) -> usize {
         self.items.total().current as usize
     }
 
-    /// Replays a change, whose version must be the prepared one.
+    /// Replays a change. The prepared version must be the version that the change's author saw.
     pub(super) fn add(&mut self, change: &Change<'_>) -> Vec<Effect> {
         let start = self.versions.next();
         let end = start + change.run.length;
@@ -177,7 +179,7 @@ impl Merge {
         self.version.set(last.actor, last.counter);
     }
 
-    /// Changes what the prepared version has of the characters that these events edited.
+    /// Applies `change` to the prepared state of the characters that `events` edited.
     fn change_prepared(
         &mut self,
         events: &Range<EventNumber>,
@@ -203,7 +205,8 @@ impl Merge {
     }
 
     fn add_edit(&mut self, edit: Edit) {
-        // The number of an event that inserts is that of its character, so these stay in step.
+        // An inserted character has the same number as its event, so consecutive insertions can
+        // share one entry.
         match self.edits.last_mut() {
             Some(last) if last.kind == RunKind::Insert && edit.kind == RunKind::Insert => {
                 last.events.end = edit.events.end;
@@ -253,7 +256,8 @@ impl Merge {
         let mut rest = change.run;
         while rest.length > 0 {
             let (mut node, index) = self.items.find_prepared(rest.position);
-            // A part of the item: up to its end, or back to its start.
+            // Delete from `index` towards the end of the item, or towards its start for a backspace
+            // run.
             let (from, to) = match rest.kind {
                 RunKind::Backspace => ((index + 1).saturating_sub(rest.length), index + 1),
                 _ => (index, self.items.item(node).length.min(index + rest.length)),
@@ -288,10 +292,12 @@ impl Merge {
         effects
     }
 
-    /// Returns the item to insert after: the newest insertion at a place comes first.
+    /// Returns the item after which RGA places the new item. In RGA, the newest insertion at a
+    /// position comes first.
     ///
-    /// Roh et al., "Replicated abstract data types" (2011). What the author knew is older. What was
-    /// inserted after a newer character is newer still, so it is skipped together with that.
+    /// See Roh et al., "Replicated abstract data types" (2011). Every character that the author had
+    /// seen is older than the new item. Anything inserted after a newer character is newer still,
+    /// so it is skipped along with that character.
     fn place_by_rga(&self, before: Option<NodeId>, new: &Item) -> Option<NodeId> {
         let mut after = before;
         while let Some(next) = self.items.following(after) {
@@ -304,8 +310,9 @@ impl Merge {
         after
     }
 
-    /// The character that follows in the text that the author saw, deleted ones included, if it was
-    /// inserted after the same character. Otherwise, the order doesn't depend on it.
+    /// Returns the next character in the author's version of the text, including deleted
+    /// characters. Returns `None` unless that character was also inserted after `left`, because
+    /// only then does it affect the order.
     fn right_parent(
         &self,
         before: Option<NodeId>,
@@ -319,12 +326,12 @@ impl Merge {
         (next.left == left).then_some(next.first)
     }
 
-    /// Returns the item to insert after.
+    /// Returns the item after which Fugue places the new item.
     ///
-    /// Weidner and Kleppmann, "The Art of the Fugue" (2023): characters form a tree, in which what
-    /// was inserted in one go is one branch. Concurrent branches at the same place are sorted by
-    /// actor, and nothing comes between the characters of a branch. This finds the place in that
-    /// tree from the items that the author didn't know.
+    /// See Weidner and Kleppmann, "The Art of the Fugue" (2023). Characters form a tree in which
+    /// consecutive insertions make up one branch. Concurrent branches at the same position are
+    /// sorted by actor and never interleaved. This function finds the new item's position in that
+    /// tree by scanning the items that the author had not seen.
     fn place_by_fugue(&self, before: Option<NodeId>, new: &Item) -> Option<NodeId> {
         let is_concurrent = |next: NodeId| !self.items.item(next).state.is_inserted;
         if !self.items.following(before).is_some_and(is_concurrent) {
@@ -334,7 +341,7 @@ impl Merge {
         let right = self.place_of(new.right, u32::MAX);
         let mut after = before;
         let mut scanned = before;
-        // Whether a branch has been passed that may belong behind the new one.
+        // This is set while the scan has passed a branch that may belong after the new branch.
         let mut is_undecided = false;
         while let Some(next) = self.items.following(scanned) {
             let other = self.items.item(next);
@@ -362,7 +369,8 @@ impl Merge {
         after
     }
 
-    /// The place of a character among all, from 1 on.
+    /// Returns the 1-based position of `character` among all characters, or `default` if it is
+    /// `None`.
     fn place_of(&self, character: Option<CharacterId>, default: u32) -> u32 {
         character.map_or(default, |character| {
             let (node, index) = self.items.find(character);

@@ -1,4 +1,4 @@
-//! Where a merge has to start.
+//! Finds the version from which a merge must start.
 
 use std::collections::BTreeMap;
 
@@ -6,11 +6,11 @@ use super::super::history::{CommonVersion, History};
 use super::super::run::Change;
 use crate::versioning::{ActorId, Dot, VersionVector};
 
-/// The latest version that the change and all events of the history after it know. `None` if it is
-/// a version that `replayed` contains.
+/// Returns the latest version that precedes both `change` and all later events in the history, or
+/// `None` if `replayed` contains that version.
 ///
-/// Walks back from the latest events, and always from the run that started last. When only one
-/// event is left to go on from, all that were visited know it.
+/// The search walks back from the latest events, always continuing with the run that started last.
+/// When only one event remains in the queue, every visited event depends on it.
 pub(in super::super) fn find_start(
     history: &History,
     change: &Change<'_>,
@@ -30,8 +30,8 @@ pub(in super::super) fn find_start(
     Some(history.base.clone())
 }
 
-/// The latest version that `stable` contains and that all later events of the history know, if it
-/// is later than the base.
+/// Returns the latest version in `stable` that is an ancestor of all later events in the history.
+/// Returns `None` if no such version is newer than the base.
 pub(in super::super) fn find_stable(
     history: &History,
     stable: &VersionVector,
@@ -48,20 +48,20 @@ pub(in super::super) fn find_stable(
     None
 }
 
-/// A walk back through the history.
+/// A backward traversal of the history.
 struct Walk<'a> {
     history: &'a History,
-    /// The earliest event of each run that something visited depends on, by the timestamp and the
-    /// actor of the run.
+    /// The earliest event in each run that a visited event depends on, keyed by the run's timestamp
+    /// and actor.
     queue: BTreeMap<(u32, ActorId), Dot>,
-    /// Whether something visited depends on the base of the history alone.
+    /// Whether some visited event depends only on the base of the history.
     has_reached_base: bool,
-    /// The first event of each actor that was visited.
+    /// The earliest visited event of each actor.
     visited: BTreeMap<ActorId, u64>,
 }
 
 impl<'a> Walk<'a> {
-    /// A walk that starts at the latest events.
+    /// Creates a traversal that starts at the latest events.
     fn new(history: &'a History) -> Self {
         let mut walk = Self {
             history,
@@ -83,7 +83,7 @@ impl<'a> Walk<'a> {
 
     fn push_parents(&mut self, change: &Change<'_>) {
         let base = &self.history.base;
-        // If there are parents, they know the event before, or it is one of them.
+        // If the change has parents, its predecessor is either one of them or an ancestor of one.
         let predecessor = change.predecessor().filter(|_| change.parents.is_empty());
         let known = predecessor
             .into_iter()
@@ -93,17 +93,17 @@ impl<'a> Walk<'a> {
         stored.for_each(|event| self.push(event));
     }
 
-    /// Whether all that was visited knows the event that was taken from the queue last.
+    /// Returns whether all visited events depend on the most recently dequeued event.
     fn has_one_way_back(&self) -> bool {
         self.queue.is_empty() && !self.has_reached_base
     }
 
-    /// The next event to go on from. There is none if only the base is left.
+    /// Dequeues the next event to visit, or returns `None` if only the base remains.
     fn pop(&mut self) -> Option<Dot> {
         self.queue.pop_last().map(|(_, event)| event)
     }
 
-    /// Goes on to what the run of this event depends on.
+    /// Marks the run that contains `event` as visited, and enqueues its dependencies.
     fn visit(&mut self, event: Dot) {
         let run = self.history.change_at(event);
         self.mark_visited(run.first);
@@ -115,7 +115,7 @@ impl<'a> Walk<'a> {
         *first = event.counter.min(*first);
     }
 
-    /// The version of `head`, which all visited events know.
+    /// Returns the version at the event `head`. All visited events must depend on `head`.
     fn version_of(mut self, head: Dot) -> CommonVersion {
         self.mark_visited(Dot {
             counter: head.counter + 1,

@@ -1,28 +1,29 @@
-//! Versions of a document while edits are merged, and what differs between two of them.
+//! The versions of a document during a merge, and the differences between them.
 
 use std::collections::BinaryHeap;
 use std::ops::Range;
 
-/// The number of an event, in the order in which the merge has met them: every event comes after
-/// those that it depends on.
+/// An event's sequence number, in the order in which the merge encountered the events. Every event
+/// comes after its dependencies.
 pub(super) type EventNumber = u32;
 
-/// Which events depend on which.
+/// The dependency graph of the events.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Versions {
-    /// Sorted. No number is missing.
+    /// The spans in ascending order, with no gaps between their event numbers.
     spans: Vec<Span>,
 }
 
-/// Events each of which directly depends on the one before.
+/// A range of events, each of which depends directly on the previous one.
 #[derive(Clone, Debug)]
 struct Span {
     events: Range<EventNumber>,
-    /// What the first one depends on. If that is nothing, it only knows where the merge started.
+    /// The dependencies of the first event. If this is empty, the event depends only on the version
+    /// that the merge started from.
     parents: Vec<EventNumber>,
 }
 
-/// What one of two versions has, and the other one lacks.
+/// The events that belong to one of two versions but not to the other.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub(super) struct Difference {
     pub(super) only_left: Vec<Range<EventNumber>>,
@@ -37,7 +38,7 @@ enum Side {
 }
 
 impl Versions {
-    /// The number of the next event.
+    /// Returns the number that the next event will be given.
     pub(super) fn next(&self) -> EventNumber {
         self.spans.last().map_or(0, |span| span.events.end)
     }
@@ -55,9 +56,11 @@ impl Versions {
         }
     }
 
-    /// Compares two versions, each given by events that know all its others.
+    /// Compares two versions. Each is given by its heads, from which all its other events are
+    /// reachable.
     ///
-    /// Walks back from both, the latest event first, until all that is left belongs to both.
+    /// The comparison walks back from both versions, latest event first, until all remaining events
+    /// belong to both.
     pub(super) fn difference(&self, left: &[EventNumber], right: &[EventNumber]) -> Difference {
         let mut difference = Difference::default();
         if left == right {
@@ -105,7 +108,7 @@ impl Difference {
     }
 }
 
-/// Events that are still to be visited, the latest first.
+/// The events that remain to be visited, latest first.
 #[derive(Default)]
 struct Queue {
     events: BinaryHeap<(EventNumber, Side)>,
@@ -124,7 +127,7 @@ impl Queue {
         Some((event, side))
     }
 
-    /// The latest event, if it is not before `start`.
+    /// Removes and returns the latest event, unless it is before `start`.
     fn pop_from(&mut self, start: EventNumber) -> Option<(EventNumber, Side)> {
         let (event, _) = self.events.peek()?;
         if *event < start { None } else { self.pop() }

@@ -1,11 +1,11 @@
-//! Encodings are exact, and damaged ones are refused without harm.
+//! Checks that encodings round-trip exactly and that corrupt encodings are rejected safely.
 
 use proptest::prelude::*;
 
 use super::execution::{Execution, encoding, orders, steps};
 use super::{ActorId, DecodeError, Document, InsertionOrder, Operation};
 
-/// Changes bytes, or cuts the rest off.
+/// Corrupts an encoding by changing bytes or truncating it.
 fn damage(bytes: &[u8], changes: &[(prop::sample::Index, Option<u8>)]) -> Vec<u8> {
     let mut bytes = bytes.to_vec();
     for (index, value) in changes {
@@ -40,7 +40,7 @@ proptest! {
                 let mut bytes = Vec::new();
                 operation.encode(&mut bytes);
                 prop_assert_eq!(bytes, damaged);
-                // It may be refused, but does no harm.
+                // The operation may be rejected, but applying it must be safe.
                 let mut replica = execution.replicas[0].clone();
                 let _ = replica.apply(&operation);
             }

@@ -1,4 +1,4 @@
-//! Forgetting history that every replica knows changes no text.
+//! Checks that discarding history known to every replica never changes the text.
 
 use proptest::prelude::*;
 
@@ -35,7 +35,7 @@ proptest! {
             replica.collect(&stable);
             prop_assert_eq!(replica.text(), text.as_str());
         }
-        // Whoever has collected in several steps has the same as whoever did it at once.
+        // Collecting in several steps gives the same result as collecting all at once.
         complete.replicas[0].collect(&stable);
         for replica in &collecting.replicas {
             prop_assert_eq!(replica, &complete.replicas[0]);
@@ -88,7 +88,7 @@ fn replicas_that_were_not_counted_are_refused() {
     assert_eq!(offline.merge(collected), Err(SequenceError::Collected));
     assert_eq!(collected.text(), "ca");
 
-    // A replica without edits of its own can take over the whole document.
+    // A replica with no local edits can adopt the whole document.
     let mut new = Document::new(InsertionOrder::Fugue);
     assert_eq!(
         collected.operations_since(&new.version()),

@@ -10,14 +10,14 @@ pub(super) const REPLICAS: usize = 4;
 /// One step of an execution.
 #[derive(Clone, Debug)]
 pub(super) enum Step {
-    /// A user of the replica edits at `position`, modulo the length of the text.
+    /// A user edits the replica's text at `position`, modulo the length of the text.
     Edit {
         replica: usize,
         position: usize,
         deleted: usize,
         inserted: String,
     },
-    /// A replica gets the operations that it lacks from another one.
+    /// One replica sends another the operations that the receiver is missing.
     Send { from: usize, to: usize },
 }
 
@@ -38,10 +38,10 @@ pub(super) fn orders() -> impl Strategy<Value = InsertionOrder> {
     prop_oneof![Just(InsertionOrder::Rga), Just(InsertionOrder::Fugue)]
 }
 
-/// Replicas, each with a document, and all operations in the order in which they were made.
+/// The document of each replica, and all operations in order of creation.
 pub(super) struct Execution {
     pub(super) replicas: Vec<Document>,
-    /// What each replica knows of the others.
+    /// Each replica's knowledge of the other replicas' progress.
     pub(super) stability: Vec<Stability>,
     pub(super) operations: Vec<Operation>,
 }
@@ -92,7 +92,7 @@ impl Execution {
         }
     }
 
-    /// Lets every replica learn of everything.
+    /// Delivers every operation to every replica.
     pub(super) fn synchronize(&mut self) {
         for (from, to) in (1..REPLICAS)
             .map(|from| (from, 0))
@@ -109,7 +109,7 @@ pub(super) fn encoding(document: &Document) -> Vec<u8> {
     bytes
 }
 
-/// The text after an edit, as a string has it.
+/// Applies an edit to a plain string and returns the result.
 pub(super) fn spliced(text: &str, position: usize, deleted: usize, inserted: &str) -> String {
     let before = text.chars().take(position);
     let after = text.chars().skip(position + deleted);

@@ -65,8 +65,9 @@ impl Model {
         self.visible(replica).into_iter().map(value).collect()
     }
 
-    /// A new character is the right child of the character before it. If that one already has a
-    /// right child, it is the left child of the next character, even a deleted one.
+    /// Applies an edit. A new character becomes the right child of the preceding character. If that
+    /// character already has a right child, the new one becomes the left child of the following
+    /// character, even if the following character is deleted.
     fn edit(&mut self, author: usize, position: usize, deleted: usize, inserted: &str) {
         let visible = self.visible(author);
         self.replicas[author]

@@ -1,11 +1,11 @@
-//! What happens to texts that two people write at the same place at the same time.
+//! Tests of how text is interleaved when two users type at the same position concurrently.
 
 use proptest::prelude::*;
 
 use super::{ActorId, Document, InsertionOrder};
 
-/// Two users each write a text between two brackets, as a list of positions and characters, and
-/// then learn of each other.
+/// Simulates two users typing between the same pair of brackets, then merges their edits. Each
+/// user's input is a list of positions and characters.
 fn write_concurrently(order: InsertionOrder, texts: [&[(usize, char)]; 2]) -> String {
     let mut start = Document::new(order);
     start.edit(ActorId(0), 0, 0, "[]").expect("an empty text");
@@ -30,7 +30,7 @@ fn forward(text: &str) -> Vec<(usize, char)> {
     text.chars().enumerate().collect()
 }
 
-/// The last character first, each before those that are there.
+/// Returns the insertions that type `text` backwards, by prepending each character.
 fn backward(text: &str) -> Vec<(usize, char)> {
     text.chars().rev().map(|character| (0, character)).collect()
 }
@@ -54,7 +54,7 @@ fn fugue_keeps_texts_together_that_are_written_backward() {
     }
 }
 
-/// Characters that are each inserted somewhere among those before.
+/// Generates insertions that put each character at a random position among the earlier ones.
 fn writing(characters: &'static str) -> impl Strategy<Value = Vec<(usize, char)>> {
     let positions = prop::collection::vec(any::<prop::sample::Index>(), 1..characters.len());
     positions.prop_map(|positions| {

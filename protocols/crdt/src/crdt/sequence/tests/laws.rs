@@ -1,12 +1,13 @@
-//! Replicas that know the same edits have the same text, and a user's edit is where it was made.
+//! Checks that replicas with the same edits have the same text, and that each edit appears where
+//! the user made it.
 
 use proptest::prelude::*;
 
 use super::execution::{Execution, Step, encoding, orders, spliced, steps};
 use super::{Document, InsertionOrder, Operation, SequenceError};
 
-/// Delivers all operations in the order of `priorities`, as far as causality allows it. One that
-/// comes too early is refused, and tried again after the next.
+/// Delivers all operations in the order given by `priorities`, as far as causality allows. An
+/// operation that arrives too early is rejected, and is retried after the next operation.
 fn deliver(
     order: InsertionOrder,
     operations: &[Operation],

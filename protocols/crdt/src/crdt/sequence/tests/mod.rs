@@ -1,4 +1,5 @@
-//! Laws that hold for every history, the definition of Fugue order, and the examples of the papers.
+//! Tests of the laws that hold for every history, the definition of Fugue order, and the examples
+//! from the papers.
 
 mod bytes;
 mod collection;
