@@ -1,4 +1,5 @@
-//! What a node of any protocol lets people see of it. Views are built on this and checkers never are.
+//! The interface for inspecting a node of any protocol. Views are built on this interface, but
+//! checkers never use it.
 
 use bytes::Bytes;
 use seedbed_sim::{NodeId, Span};
@@ -10,44 +11,47 @@ mod section;
 
 pub use section::{Extent, Fact, Places, Section, State};
 
-/// The part a node plays now.
+/// A node's current role.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Role {
-    /// Accepts writes.
+    /// The replica that accepts writes.
     Leader,
-    /// Applies what the leader ships.
+    /// A replica that applies the writes sent by the leader.
     Follower,
-    /// Accepts writes, like all other replicas.
+    /// A replica in a cluster where every replica accepts writes.
     Replica,
-    /// Takes the writes of a chain.
+    /// The first replica of a chain, which accepts writes.
     Head,
-    /// Stands in a chain between its head and its tail.
+    /// A replica between the head and the tail of a chain.
     Middle,
-    /// Acknowledges the writes of a chain.
+    /// The last replica of a chain, which acknowledges writes.
     Tail,
-    /// Holds data, and is not in the chain.
+    /// A replica that holds data but is not part of the chain.
     Spare,
-    /// Asks on behalf of users.
+    /// A node that sends requests on behalf of users.
     Client,
-    /// Neither holds data nor asks for it: watches over those that do, or does them a service.
+    /// A node that monitors other nodes or provides a service to them. It neither stores nor
+    /// requests data.
     Service,
 }
 
-/// How far a replica has got: numbers of log entries.
+/// A replica's progress through its log, measured in entries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Positions {
-    /// Entries written to its log.
+    /// The number of entries written to the log.
     pub written: u64,
-    /// The epoch of the last of them. Two logs that end at the same place with the same epoch are the same.
+    /// The epoch of the last written entry. Two logs that end at the same position with the same
+    /// epoch are identical.
     pub last_epoch: u64,
-    /// Entries durable in its log.
+    /// The number of log entries that are durable.
     pub durable: u64,
-    /// Entries applied to its engine.
+    /// The number of entries applied to the storage engine.
     pub applied: u64,
 }
 
 impl Positions {
-    /// Whether a replica that is so far has anything left to do. Logs of one length that end in the same epoch are the same.
+    /// Returns whether a replica at these positions has pending work. The fingerprint relies on the
+    /// fact that two logs with the same length and last epoch are identical.
     pub fn rest(self) -> Rest {
         if self.written == self.durable && self.durable == self.applied {
             let fingerprint = u128::from(self.last_epoch) << 64 | u128::from(self.written);
@@ -60,105 +64,117 @@ impl Positions {
     }
 }
 
-/// Whether a node has anything left to do by itself, while nobody asks for anything and nothing fails. A run is over when all of
-/// its nodes are quiet and agree on what they hold.
+/// Whether a node still has work to do in the absence of new requests and faults. A run ends when
+/// all nodes are quiet and agree on their data.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Rest {
-    /// It has. What, as the rest of a sentence that begins with its name: `hands over hints`.
+    /// The node has pending work. The text describes the work and is written to follow the node's
+    /// name, as in `hands over hints`.
     Busy(&'static str),
-    /// It has not, and this is what it holds: one entry for each share of the keys that it is a replica of.
+    /// The node has no pending work. The list has one entry for each partition of the key space
+    /// that the node replicates.
     Quiet(Vec<Held>),
 }
 
 impl Rest {
-    /// Of a node that is a replica of nothing.
+    /// The state of a quiet node that replicates no data.
     pub const IDLE: Self = Self::Quiet(Vec::new());
 }
 
-/// What a replica holds of one share of the keys.
+/// A summary of the data that a replica holds for one partition of the key space.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Held {
-    /// The share, by a number that all of its replicas know it by: a range of a ring, 0 where nothing is divided.
+    /// The number that identifies the partition (for example, a range of a hash ring) on all of its
+    /// replicas. The number is 0 if the keys are not partitioned.
     pub share: u32,
-    /// The same on all replicas that hold the same, and on no others.
+    /// A value that is equal on two replicas if and only if they hold the same data.
     pub fingerprint: u128,
 }
 
-/// What there is to watch of a replica besides its positions.
+/// Progress information about a replica, in addition to its log positions.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Progress {
-    /// Bytes of the entries that it has appended to its log since it last started.
+    /// The total size in bytes of the entries that the replica has appended to its log since it
+    /// last started.
     pub appended_bytes: u64,
-    /// How it leads; `None` where it does not.
+    /// The replica's state as a leader, or `None` if it is not a leader.
     pub leads: Option<Leading>,
 }
 
-/// A leader, as far as it can be watched.
+/// The observable state of a leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Leading {
-    /// In which epoch; `None` where the leader never changes, so that there is nothing to tell its reigns apart by.
+    /// The leader's epoch, or `None` if the leader never changes and so has no leadership terms to
+    /// distinguish.
     pub epoch: Option<u64>,
-    /// It has acknowledged everything up to this entry, or may.
+    /// The position up to which the leader has acknowledged, or is allowed to acknowledge, all
+    /// entries.
     pub acknowledged: u64,
 }
 
-/// Where a replica gets its log from now.
+/// The current source of a replica's log entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Following {
-    /// The replica that it follows; `None` if it leads, or knows no leader.
+    /// The replica being followed, or `None` if this replica is the leader or does not know of a
+    /// leader.
     pub upstream: Option<NodeId>,
-    /// The latest epoch that it knows; `None` if the protocol has no epochs or the leader never changes.
+    /// The latest epoch known to the replica, or `None` if the protocol has no epochs or the leader
+    /// never changes.
     pub epoch: Option<u64>,
 }
 
-/// Consecutive entries of a log that are of one epoch. Two logs that have the same epoch at the same place agree up to there.
+/// A run of consecutive log entries from one epoch. Two logs that have the same epoch at the same
+/// position are identical up to that position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Stretch {
-    /// The epoch.
+    /// The epoch of the entries.
     pub epoch: u64,
-    /// The first entry.
+    /// The position of the first entry.
     pub first: u64,
-    /// The last.
+    /// The position of the last entry.
     pub last: u64,
 }
 
-/// What a replica's log is made of.
+/// A summary of the contents of a replica's log.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct LogStatus {
-    /// What it holds, in order, without gaps.
+    /// The entries in the log, in order and without gaps.
     pub holds: Vec<Stretch>,
-    /// What it has cut off its end since it last started, because its leader does not have it; the latest such cut.
+    /// The entries removed by the most recent truncation since the replica last started. A replica
+    /// truncates entries that its leader does not have.
     pub cut_off: Vec<Stretch>,
-    /// What the replica has ever cut off so, and kept for people.
+    /// All writes that the replica has ever truncated from its log and kept for manual inspection.
     pub parked: Vec<ParkedWrite>,
 }
 
-/// A write that a replica has cut off its log, and kept.
+/// A write that a replica has truncated from its log and saved.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ParkedWrite {
-    /// The epoch of its entry.
+    /// The epoch of the write's log entry.
     pub epoch: u64,
-    /// The place of its entry.
+    /// The position of the write's log entry.
     pub index: u64,
     /// The user's key.
     pub key: Bytes,
-    /// What was written; `None`: the key was deleted.
+    /// The value written, or `None` if the key was deleted.
     pub value: Option<Bytes>,
 }
 
-/// A node as an onlooker sees it.
+/// A summary of a node's state, as shown to an observer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Status {
-    /// Its part.
+    /// The node's role.
     pub role: Role,
-    /// Keys it holds; `None` for clients and services, and where the engine can't tell without a scan.
+    /// The number of keys stored, or `None` for clients, services and engines that cannot count
+    /// keys without a scan.
     pub keys: Option<u64>,
-    /// One short line on what it is doing, such as `catching up from 17`; empty for nothing of note.
+    /// A short description of the node's current activity, such as `catching up from 17`. It is
+    /// empty if there is nothing to report.
     pub doing: String,
 }
 
 impl Status {
-    /// Of a service that is doing this.
+    /// Returns the status of a service with the given activity.
     pub fn service(doing: String) -> Self {
         Self {
             role: Role::Service,
@@ -167,7 +183,7 @@ impl Status {
         }
     }
 
-    /// Of a client that has asked so many questions and has no answer yet.
+    /// Returns the status of a client that has `open_count` outstanding requests.
     pub fn client(open_count: usize) -> Self {
         Self {
             role: Role::Client,
@@ -181,67 +197,71 @@ impl Status {
     }
 }
 
-/// How a replica keeps its data now, and how it began.
+/// The current state of a replica's storage, and the details of its last start.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StorageStatus {
-    /// The engine's insides. What is counted there is counted since the replica last started.
+    /// The internal state of the storage engine. Its counters cover the time since the replica last
+    /// started.
     pub inspection: Inspection,
-    /// How the replica last started.
+    /// The details of the replica's last start.
     pub start: StartStatus,
 }
 
-/// How a replica started.
+/// The recovery work that a replica performed at startup.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StartStatus {
-    /// What opening the engine found.
+    /// The result of the storage engine's recovery.
     pub engine: Recovery,
-    /// Entries of the replicated log that the engine did not have, and that were applied to it again.
+    /// The number of replicated log entries that were reapplied because they were missing from the
+    /// engine.
     pub replayed: u64,
-    /// How long it took until the replica could serve.
+    /// The time from startup until the replica could serve requests.
     pub took: Span,
 }
 
-/// What a replica keeps of its replicated log, and for whom.
+/// The part of the replicated log that a replica retains, and the replicas for which it is
+/// retained.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Retained {
-    /// Entries.
+    /// The number of retained entries.
     pub entries: u64,
-    /// Bytes of its files.
+    /// The total size of the log's files, in bytes.
     pub bytes: u64,
-    /// The most that they were since the replica last started.
+    /// The peak size of the log's files since the replica last started, in bytes.
     pub bytes_most: u64,
-    /// The places that others have in it.
+    /// The replication slots, which record the positions of other replicas in the log.
     pub slots: Vec<SlotStatus>,
-    /// How many of those were given up since the replica last started.
+    /// The number of slots that have been abandoned since the replica last started.
     pub slots_lost: u64,
-    /// How often it has taken a copy of another's state since then, for want of a log.
+    /// The number of times, since it last started, that the replica has had to copy another
+    /// replica's state because the required log entries were unavailable.
     pub copies_taken: u64,
 }
 
-/// The place of another replica in a log.
+/// A replication slot, which records another replica's position in a log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct SlotStatus {
-    /// Whose it is.
+    /// The replica that owns the slot.
     pub node: NodeId,
-    /// How it stands.
+    /// The state of the slot.
     pub state: SlotState,
-    /// Bytes of the log that are kept from there on.
+    /// The number of log bytes retained from the slot's position onwards.
     pub bytes: u64,
 }
 
-/// How the place of another replica in a log stands.
+/// The state of a replication slot.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum SlotState {
-    /// It needs no more than is kept anyway.
+    /// The slot needs only entries that would be retained anyway.
     Reserved,
-    /// More is kept for its sake.
+    /// Additional entries are retained for the slot.
     Extended,
-    /// What it needs is gone.
+    /// Entries that the slot needs have been removed.
     Lost,
 }
 
 impl SlotState {
-    /// `reserved`, `extended`, `lost`.
+    /// Returns `reserved`, `extended` or `lost`.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Reserved => "reserved",
@@ -251,29 +271,31 @@ impl SlotState {
     }
 }
 
-/// Nobody leads, and the node that appoints leaders seeks one.
+/// The state of a search for a new leader, as seen by the node that appoints leaders.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Seeking {
-    /// For this epoch.
+    /// The epoch for which a leader is needed.
     pub epoch: u64,
-    /// Why it could appoint nobody when it last tried, as a sentence without its end; `None`: it has only begun to ask.
+    /// The reason why the last attempt to appoint a leader failed, as a sentence without a full
+    /// stop, or `None` if the search has only just begun.
     pub waits_for: Option<String>,
 }
 
-/// What a replica stores under one key.
+/// The data that a replica stores under one key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum StoredValue {
-    /// Nothing.
+    /// Nothing is stored under the key.
     Absent,
-    /// A tombstone.
+    /// The key has a tombstone.
     Deleted,
-    /// What a client would read.
+    /// The content that a client would read.
     Present(Content),
 }
 
 impl StoredValue {
-    /// The content if there is one, or else a tombstone or nothing.
+    /// Returns `Present` if there is content, `Deleted` if there is only a tombstone, and `Absent`
+    /// otherwise.
     pub fn new(content: Option<Content>, has_tombstone: bool) -> Self {
         match content {
             Some(content) => Self::Present(content),
@@ -283,26 +305,27 @@ impl StoredValue {
     }
 }
 
-/// What views can ask of a process. Methods that do not apply to a node return `None`. A node type with several roles delegates to the
-/// role that it has.
+/// The queries that views can make on a process. Methods that do not apply to a node return `None`.
+/// A node type with several roles delegates to the node's actual role.
 pub trait Inspect {
-    /// The role to which all other methods delegate.
+    /// Returns the role to which all other methods delegate.
     fn delegate(&self) -> Option<&dyn Inspect> {
         None
     }
 
-    /// The same, mutable.
+    /// Returns a mutable reference to the role to which all other methods delegate.
     fn delegate_mut(&mut self) -> Option<&mut dyn Inspect> {
         None
     }
 
-    /// The node now. Replicas and clients both have one.
+    /// Returns the node's current status. Both replicas and clients have a status.
     fn status(&self) -> Status {
         let role = self.delegate().expect("a node has a status or a delegate");
         role.status()
     }
 
-    /// Whether it has anything left to do by itself. Called after every event while a run comes to rest, so cheap.
+    /// Returns whether the node has pending work. This must be cheap, because it is called after
+    /// every event while a run settles.
     fn rest(&self) -> Rest {
         match self.delegate() {
             Some(role) => role.rest(),
@@ -310,81 +333,90 @@ pub trait Inspect {
         }
     }
 
-    /// How far it has got; `None` for nodes that replicate no log. Called after every event, so cheap.
+    /// Returns the node's log positions, or `None` if it does not replicate a log. This must be
+    /// cheap, because it is called after every event.
     fn positions(&self) -> Option<Positions> {
         self.delegate()?.positions()
     }
 
-    /// A hash of all that clients would read here; replicas that hold the same have the same. `None` where the protocol keeps none. Called
-    /// after every event, so cheap.
+    /// Returns a hash of all data that clients would read from this node, or `None` if the protocol
+    /// does not maintain one. Replicas with the same data have the same hash. This must be cheap,
+    /// because it is called after every event.
     fn held(&self) -> Option<u64> {
         self.delegate()?.held()
     }
 
-    /// What else there is to watch. Called after every event, so cheap. Without it nobody is told of reigns, of bytes behind,
-    /// and of what writes wait for.
+    /// Returns additional progress information, which is needed to report leadership terms, lag in
+    /// bytes, and what writes are waiting for. This must be cheap, because it is called after every
+    /// event.
     fn progress(&self) -> Progress {
         self.delegate()
             .map_or(Progress::default(), Inspect::progress)
     }
 
-    /// Whom it follows; `None` if the configuration alone decides that.
+    /// Returns the source of the node's log entries, or `None` if the source is fixed by the
+    /// configuration.
     fn following(&self) -> Option<Following> {
         self.delegate()?.following()
     }
 
-    /// What its log is made of.
+    /// Returns a summary of the contents of the node's log.
     fn log(&self) -> Option<LogStatus> {
         self.delegate()?.log()
     }
 
-    /// What else there is to look at that only this protocol has, such as hints or conflicting versions; nodes are called as
-    /// `name` says. Not for every event.
+    /// Returns protocol-specific details, such as hints or conflicting versions. `name` supplies
+    /// the names of nodes. This is not meant to be called after every event.
     fn sections(&self, name: &dyn Fn(NodeId) -> String) -> Vec<Section> {
         self.delegate().map_or(Vec::new(), |it| it.sections(name))
     }
 
-    /// What its storage engine is made of and what that has cost. Looks at everything that is in memory, so not for every event.
+    /// Returns the structure and cost statistics of the node's storage engine. This examines all
+    /// in-memory state, so it should not be called after every event.
     fn storage(&self) -> Option<StorageStatus> {
         self.delegate()?.storage()
     }
 
-    /// What it keeps of its replicated log. Not for every event.
+    /// Returns how much of the replicated log the node retains. This is not meant to be called
+    /// after every event.
     fn retained(&self) -> Option<Retained> {
         self.delegate()?.retained()
     }
 
-    /// What it waits for, where it is to appoint a leader and has not yet; nodes are called as `name` says.
+    /// Returns what the node is waiting for, if it needs to appoint a leader and has not yet done
+    /// so. `name` supplies the names of nodes.
     fn seeking(&self, name: &dyn Fn(NodeId) -> String) -> Option<Seeking> {
         self.delegate()?.seeking(name)
     }
 
-    /// What its storage engine has come to since the replica last started. Called after every event where the whole trace is
-    /// kept, so cheap.
+    /// Returns the milestones that the storage engine has reached since the replica last started.
+    /// This must be cheap, because it is called after every event when the full trace is kept.
     fn milestones(&self) -> Option<Milestones> {
         self.delegate()?.milestones()
     }
 
-    /// What a replica stores under one key; `None` if its protocol does not say, or its disk fails. Callers use a copy of the node and
-    /// of its disk, as for [`contents`](Self::contents).
+    /// Returns the data that a replica stores under `key`, or `None` if the protocol does not
+    /// expose that data or the disk fails. As with [`contents`](Self::contents), callers use a copy
+    /// of the node and its disk.
     fn value(&mut self, disk: &mut dyn seedbed_sim::Disk, key: &Bytes) -> Option<StoredValue> {
         self.delegate_mut()?.value(disk, key)
     }
 
-    /// The whole content of a replica, in key order. Takes a copy of the node, since reading may touch caches and the disk:
-    /// callers do it on a fork.
+    /// Returns the entire contents of a replica, in key order. Reading may affect caches and the
+    /// disk, so callers use a copy of the node in a fork of the simulation.
     fn contents(&mut self, disk: &mut dyn seedbed_sim::Disk) -> Option<Vec<(Bytes, Bytes)>> {
         self.delegate_mut()?.contents(disk)
     }
 }
 
 impl Role {
-    /// Whether writes go there.
+    /// Returns whether writes are sent to nodes with this role.
     pub fn takes_writes(self) -> bool {
         matches!(self, Self::Leader | Self::Head)
     }
 
-    /// Whether it holds what others send it, and may be behind them.
+    /// Returns whether a node with this role receives its data from other replicas and may lag
+    /// behind them.
     pub fn follows(self) -> bool {
         matches!(
             self,

@@ -1,5 +1,5 @@
-//! What users ask of a replicated key-value store, whatever its protocol: the one interface between a client process
-//! and the workloads and histories outside.
+//! The protocol-independent requests and replies of a replicated key-value store. They are the only
+//! interface between a client process and the workloads and histories outside it.
 
 use std::hash::{Hash, Hasher};
 
@@ -12,84 +12,89 @@ mod level;
 pub use content::Content;
 pub use level::Level;
 
-/// One operation on one key. Keys and values are bytes; both may be empty. What is new goes to the end: digests hang on the order.
+/// An operation on one key. Keys and values are byte strings and may be empty. New variants must be
+/// added at the end, because digests depend on the order.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Operation {
-    /// Read the key's value.
+    /// Reads the key's value.
     Get {
-        /// The key.
+        /// The key to read.
         key: Bytes,
     },
-    /// Set the key's value.
+    /// Sets the key's value.
     Put {
-        /// The key.
+        /// The key to write.
         key: Bytes,
-        /// The value.
+        /// The new value.
         value: Bytes,
     },
-    /// Remove the key.
+    /// Removes the key.
     Delete {
-        /// The key.
+        /// The key to remove.
         key: Bytes,
     },
-    /// Execute [statements](crate::replication::tables::statement) as one transaction, of protocols that have tables. Others
-    /// refuse it.
+    /// Executes [statements](crate::replication::tables::statement) as one transaction. Protocols
+    /// without tables reject this operation.
     Execute {
-        /// The table that it is mostly about: what histories have in the place of a key.
+        /// The main table that the statements access. Histories record it in place of a key.
         table: Bytes,
-        /// The statements.
+        /// The statements to execute.
         statements: Bytes,
     },
-    /// Read the key's value as a report or a backup does, which has a replica busy for a while: the value is that of one moment.
-    /// Protocols that know nothing of such reads refuse it.
+    /// Reads the key's value in a long-running read, such as a report or a backup, which keeps a
+    /// replica busy for some time. The result is the value at a single point in time. Protocols
+    /// that do not support long reads reject this operation.
     LongGet {
-        /// The key.
+        /// The key to read.
         key: Bytes,
-        /// How long the replica is at it.
+        /// The time that the replica spends on the read.
         takes: Span,
     },
-    /// Put the value under a key of its own: this key, a slash, and a number that no other has, as `AUTO_INCREMENT` gives one in
-    /// MySQL, `SERIAL` in PostgreSQL, and a sequential node in ZooKeeper. The number is the [position](Reply::position) of the write, so there
-    /// are gaps. Protocols without such numbers refuse it.
+    /// Stores the value under a new key, which consists of the given key, a slash and a unique
+    /// number. This resembles `AUTO_INCREMENT` in MySQL, `SERIAL` in PostgreSQL and sequential
+    /// nodes in ZooKeeper. The number is the [position](Reply::position) of the write, so the
+    /// sequence has gaps. Protocols without such numbers reject this operation.
     Create {
-        /// What the new key begins with.
+        /// The prefix of the new key.
         key: Bytes,
-        /// The value.
+        /// The value to store.
         value: Bytes,
     },
-    /// Add to a counter. Only protocols that merge concurrent updates support data types; others refuse them.
+    /// Adds an amount to a counter. Only protocols that merge concurrent updates support operations
+    /// on data types. Other protocols reject them.
     Increment {
-        /// The key.
+        /// The key of the counter.
         key: Bytes,
-        /// The amount; may be negative.
+        /// The amount to add, which may be negative.
         by: i64,
     },
-    /// Add an element to a set.
+    /// Adds an element to a set.
     Add {
-        /// The key.
+        /// The key of the set.
         key: Bytes,
-        /// The element.
+        /// The element to add.
         element: Bytes,
     },
-    /// Remove an element from a set.
+    /// Removes an element from a set.
     Remove {
-        /// The key.
+        /// The key of the set.
         key: Bytes,
-        /// The element.
+        /// The element to remove.
         element: Bytes,
     },
-    /// Append an element to a list.
+    /// Appends an element to a list.
     Append {
-        /// The key.
+        /// The key of the list.
         key: Bytes,
-        /// The element.
+        /// The element that the operation applies to.
         element: Bytes,
     },
-    /// Set the key's value if it is the expected one now. Leaderless protocols can't do it safely, and several leaders only if they ask each other.
+    /// Sets the key's value if the current value is the expected one. Leaderless protocols cannot
+    /// do this safely, and multi-leader protocols can do so only if the leaders coordinate.
     CompareAndSet {
-        /// The key.
+        /// The key that the operation accesses.
         key: Bytes,
-        /// The expected value; `None`: the key is absent.
+        /// The expected value, or `None` if the key is expected to be absent.
         expected: Option<Bytes>,
         /// The new value.
         new: Bytes,
@@ -97,7 +102,7 @@ pub enum Operation {
 }
 
 impl Operation {
-    /// The key it is about, or the table.
+    /// Returns the key that the operation accesses, or the table for `Execute`.
     pub fn key(&self) -> &Bytes {
         match self {
             Self::Get { key }
@@ -114,17 +119,18 @@ impl Operation {
         }
     }
 
-    /// Whether it only reads.
+    /// Returns whether the operation is a read.
     pub fn is_read(&self) -> bool {
         matches!(self, Self::Get { .. } | Self::LongGet { .. })
     }
 
-    /// Whether any protocol with a log of whole values takes it.
+    /// Returns whether the operation can be handled by any protocol that logs whole values. This is
+    /// true of all operations except data type updates and compare-and-set.
     pub fn is_plain(&self) -> bool {
         !self.updates_data_type() && !matches!(self, Self::CompareAndSet { .. })
     }
 
-    /// Whether it updates a counter, a set or a list.
+    /// Returns whether the operation updates a counter, a set or a list.
     pub fn updates_data_type(&self) -> bool {
         matches!(
             self,
@@ -133,20 +139,22 @@ impl Operation {
     }
 }
 
-/// What a workload asks of a client process.
+/// A request from a workload to a client process.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Request {
-    /// The operation.
+    /// The operation to perform.
     pub operation: Operation,
-    /// Ask this replica, whatever the client's routing says: how a scripted step says "read at follower 2".
+    /// The replica to contact, overriding the client's routing. Scripted steps such as "read at
+    /// follower 2" use this.
     pub at: Option<NodeId>,
-    /// The context from the client's last reply about this key.
+    /// The causal context from the last reply that the client received for this key.
     pub context: CausalContext,
-    /// How many replicas must answer; `None`: as the cluster is configured. Only leaderless protocols have levels.
+    /// The number of replicas that must respond, or `None` to use the cluster's configuration. Only
+    /// leaderless protocols have consistency levels.
     pub level: Option<Level>,
 }
 
-/// What is not set adds nothing to a digest.
+/// Optional fields that are not set do not affect the digest.
 impl Hash for Request {
     fn hash<H: Hasher>(&self, state: &mut H) {
         (&self.operation, self.at, &self.context).hash(state);
@@ -157,7 +165,7 @@ impl Hash for Request {
 }
 
 impl Request {
-    /// A request without a causal context.
+    /// Creates a request without a causal context.
     pub fn new(operation: Operation, at: Option<NodeId>) -> Self {
         Self {
             operation,
@@ -186,27 +194,29 @@ impl Datum for Request {
     }
 }
 
-/// What a client process answers.
+/// A client process's reply to a request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Reply {
-    /// The value read, or what statements have selected; `None` where the key is absent, and for writes. Siblings, counters, sets and
-    /// lists are encoded as [`Content`].
+    /// The value that was read, or the result that the statements selected. This is `None` if the
+    /// key is absent or the operation is a write. Siblings, counters, sets and lists are encoded as
+    /// [`Content`].
     pub value: Option<Bytes>,
-    /// The replica that answered.
+    /// The replica that responded.
     pub by: NodeId,
-    /// The position in the replicated log: of the write itself, or how far the replica that was read had applied.
+    /// A position in the replicated log. For a write, it is the position of the write itself. For a
+    /// read, it is the position up to which the replica had applied the log.
     pub position: u64,
-    /// What the next write of this key should carry.
+    /// The causal context to send with the next write to this key.
     pub context: CausalContext,
 }
 
-/// The causal context of a key: an opaque token that a store with versions returns with each reply. A later write of the same client
-/// carries it, so that the store knows which versions the write replaces and which ones are concurrent. Protocols that keep one
-/// value per key leave it empty.
+/// The causal context of a key, an opaque token that a versioned store returns with each reply. The
+/// client sends it with its next write, so that the store knows which versions the write replaces
+/// and which are concurrent. Protocols that keep one value per key leave it empty.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct CausalContext(pub Bytes);
 
-/// An empty context adds nothing to a digest.
+/// An empty context does not affect the digest.
 impl Hash for CausalContext {
     fn hash<H: Hasher>(&self, state: &mut H) {
         if !self.0.is_empty() {

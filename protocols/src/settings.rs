@@ -1,92 +1,100 @@
-//! The settings of protocols by name, each said once: beside the protocol, with its unit, its bounds and one line on it.
+//! Declarations of protocol settings. Each setting is declared once, next to its protocol, with its
+//! name, unit, bounds and a one-line description.
 //!
-//! People meet a setting in many places: they read and write it in scenario files, change it from a command line, let a shrinker
-//! put it back to its default, and look it up. None of these has a list of its own. A protocol declares a table of [`Setting`]s
-//! over its options, and each of them says how to get at its value:
+//! Settings are used in many places. They are read from and written to scenario files, overridden
+//! on the command line, reset to their defaults by the shrinker, and listed in the documentation.
+//! None of these keeps its own list. Instead, a protocol declares a table of [`Setting`]s for its
+//! options, and each entry specifies how to access its value:
 //!
 //! ```text
 //!   SETTINGS ──► reader of files ──► options ──► writer of files, shrinking
 //!        └─────► JSON Schema, reference tables of the book
 //! ```
 //!
-//! Bounds keep out what no replica can work with; within them some choices are bad ones, which is what there is to learn. What
-//! depends on several settings at once is for the protocol's reader to check. Storage engines have [tables of their
-//! own](crate::storage::Setting), which stores by themselves use as well.
+//! The bounds exclude only values that no replica can work with. They deliberately allow some poor
+//! choices, because those are instructive. The protocol's reader checks constraints that involve
+//! several settings. Storage engines have [their own tables](crate::storage::Setting), which
+//! standalone stores also use.
 
 use seedbed_sim::Span;
 
 use crate::kv::Level;
 
-/// A setting, over options of the type `O`.
+/// A named setting that is stored in an options value of type `O`.
 #[derive(Debug)]
 pub struct Setting<O: 'static> {
-    /// Its name in files, the unit last where it has no type of its own.
+    /// The name used in scenario files. The name ends with the unit, unless the unit is part of the
+    /// value's type.
     pub name: &'static str,
-    /// Its description in the book and the JSON Schema, without its default.
+    /// The description shown in the book and the JSON Schema. It does not mention the default.
     pub about: &'static str,
-    /// What it can be, and where it is.
+    /// The setting's type and accessors.
     pub form: Form<O>,
 }
 
-/// What a setting can be. A value is `None` where the options have none: it is switched off, or has no meaning beside the others.
+/// The type of a setting, with the functions that access its value. A value is `None` if the
+/// setting is disabled or does not apply given the other settings.
 #[derive(Debug)]
 pub enum Form<O: 'static> {
-    /// A whole number.
+    /// An integer.
     Number {
-        /// The least.
+        /// The minimum value.
         min: u64,
-        /// The most.
+        /// The maximum value.
         max: u64,
-        /// What it is.
+        /// Returns the current value.
         get: fn(&O) -> Option<u64>,
-        /// Changes it.
+        /// Sets the value.
         set: fn(&mut O, Option<u64>),
     },
-    /// A duration above zero.
+    /// A positive duration.
     Duration {
-        /// What it is.
+        /// Returns the current value.
         get: fn(&O) -> Option<Span>,
-        /// Changes it.
+        /// Sets the value.
         set: fn(&mut O, Option<Span>),
     },
-    /// Yes or no.
+    /// A boolean.
     Flag {
-        /// What it is.
+        /// Returns the current value.
         get: fn(&O) -> bool,
-        /// Changes it.
+        /// Sets the value.
         set: fn(&mut O, bool),
     },
-    /// One of some words.
+    /// A choice from a fixed list of words.
     Word {
-        /// The words.
+        /// Returns the allowed words.
         words: fn() -> Vec<&'static str>,
-        /// Which of them it is, by its place.
+        /// Returns the index of the selected word.
         get: fn(&O) -> Option<usize>,
-        /// Changes it to the word in this place.
+        /// Selects the word at the given index.
         set: fn(&mut O, Option<usize>),
-        /// Settings that go with some of the words. Where one is given, a file has a table with the word as its `kind`.
+        /// Additional settings that apply only when certain words are selected. To specify any of
+        /// these settings, a file uses a table whose `kind` is the selected word.
         with: &'static [Setting<O>],
     },
-    /// How many replicas must answer a request.
+    /// A consistency level, which is the number of replicas that must respond to a request.
     Level {
-        /// What it is.
+        /// Returns the current level.
         get: fn(&O) -> Level,
-        /// Changes it.
+        /// Sets the level.
         set: fn(&mut O, Level),
     },
-    /// Something that takes more than a value to say, such as whom a leader waits for: its protocol's reader knows how.
+    /// A compound setting, such as the replicas that a leader waits for. The protocol's reader
+    /// parses it.
     Structured {
-        /// The default, for the documentation: a TOML value in backticks, or a phrase.
+        /// The default as shown in the documentation, either a TOML value in backticks or a phrase.
         default: &'static str,
-        /// Whether two options have the same.
+        /// Returns whether the setting has the same value in two sets of options.
         is_alike: fn(&O, &O) -> bool,
-        /// Makes it what it is in the second.
+        /// Copies the setting's value from the second set of options to the first.
         take_over: fn(&mut O, &O),
     },
 }
 
 impl<O> Setting<O> {
-    /// Makes it what it is in other options; whether it was anything else.
+    /// Copies this setting's value from `standard` to `options`, and returns whether the value
+    /// changed.
     pub fn take_over(&self, options: &mut O, standard: &O) -> bool {
         if self.is_alike(options, standard) {
             return false;
@@ -107,7 +115,7 @@ impl<O> Setting<O> {
         true
     }
 
-    /// Whether it is the same in two options.
+    /// Returns whether this setting has the same value in `one` and `other`.
     pub fn is_alike(&self, one: &O, other: &O) -> bool {
         match self.form {
             Form::Number { get, .. } => get(one) == get(other),
@@ -122,7 +130,7 @@ impl<O> Setting<O> {
     }
 }
 
-/// A number that is a field of the options.
+/// Declares an integer setting that is stored in a field of the options.
 macro_rules! number {
     ($name:literal, $about:literal, $range:expr, $field:ident) => {
         Setting {
@@ -143,7 +151,7 @@ macro_rules! number {
     };
 }
 
-/// A number that is a field of the options and can be absent.
+/// Declares an optional integer setting that is stored in a field of the options.
 macro_rules! optional_number {
     ($name:literal, $about:literal, $range:expr, $field:ident) => {
         Setting {
@@ -161,7 +169,7 @@ macro_rules! optional_number {
     };
 }
 
-/// A duration that is a field of the options.
+/// Declares a duration setting that is stored in a field of the options.
 macro_rules! duration {
     ($name:literal, $about:literal, $field:ident) => {
         Setting {
@@ -175,7 +183,7 @@ macro_rules! duration {
     };
 }
 
-/// A duration that is a field of the options and can be absent.
+/// Declares an optional duration setting that is stored in a field of the options.
 macro_rules! optional_duration {
     ($name:literal, $about:literal, $field:ident) => {
         Setting {
@@ -189,7 +197,7 @@ macro_rules! optional_duration {
     };
 }
 
-/// Yes or no, a field of the options.
+/// Declares a boolean setting that is stored in a field of the options.
 macro_rules! flag {
     ($name:literal, $about:literal, $field:ident) => {
         Setting {
@@ -203,7 +211,7 @@ macro_rules! flag {
     };
 }
 
-/// One of the words of a catalog, a field of the options.
+/// Declares a setting that selects a word from a catalogue and is stored in a field of the options.
 macro_rules! word {
     ($name:literal, $about:literal, $catalog:expr, $field:ident) => {
         Setting {
@@ -219,7 +227,7 @@ macro_rules! word {
     };
 }
 
-/// How many replicas must answer, a field of the options.
+/// Declares a consistency level setting that is stored in a field of the options.
 macro_rules! level {
     ($name:literal, $about:literal, $field:ident) => {
         Setting {
@@ -233,7 +241,7 @@ macro_rules! level {
     };
 }
 
-/// A field of the options that takes more than a value to say.
+/// Declares a compound setting that is stored in a field of the options.
 macro_rules! structured {
     ($name:literal, $about:literal, $default:literal, $field:ident) => {
         Setting {

@@ -1,8 +1,8 @@
-//! Little-endian integers, and byte strings that follow a 32-bit length.
+//! Little-endian integers, and byte strings prefixed with a 32-bit length.
 
 use crate::varint::{self, VarintError};
 
-/// Why a [`Reader`] rejected its input. Each format converts this to its own error type.
+/// The reason why a [`Reader`] rejected its input. Each format converts this to its own error type.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReadError {
     /// The input ends too early, or a count or length is corrupt.
@@ -12,7 +12,7 @@ pub enum ReadError {
         /// The number of bytes that remain.
         left: u64,
     },
-    /// This many bytes remain after the last field.
+    /// Extra bytes remain after the last field. The value is the number of extra bytes.
     TrailingBytes(u64),
 }
 
@@ -24,7 +24,7 @@ pub struct Reader<'a> {
 }
 
 impl<'a> Reader<'a> {
-    /// Starts at the first byte.
+    /// Creates a reader positioned at the first byte.
     #[inline]
     pub fn new(bytes: &'a [u8]) -> Self {
         Self { rest: bytes }
@@ -91,9 +91,9 @@ impl<'a> Reader<'a> {
         varint::take(&mut self.rest)
     }
 
-    /// Reads a count that [`push_count`] wrote, for elements of at least `element_bytes_min` each.
-    /// It fails if the remaining bytes cannot hold that many, so the caller can safely allocate
-    /// room for all of them.
+    /// Reads an element count written by [`push_count`]. Each element takes at least
+    /// `element_bytes_min` bytes. The read fails if the remaining input cannot hold that many
+    /// elements, so the caller can safely allocate room for all of them.
     #[inline]
     pub fn count(&mut self, element_bytes_min: usize) -> Result<usize, ReadError> {
         let count = self.u32()?;

@@ -1,13 +1,14 @@
-//! Numbers in seven bits a byte, the lowest first: small ones, which most are, take one byte.
+//! Variable-length integers, with seven bits per byte and the lowest bits first. Most numbers are
+//! small and take one byte.
 
-/// Why bytes are not the encoding that [`push`] writes.
+/// The reason why a byte sequence is not an encoding that [`push`] could have written.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum VarintError {
-    /// The input ends inside the number.
+    /// The input ends in the middle of the number.
     Truncated,
-    /// The number has more than 64 bits. The field holds the lowest 64.
+    /// The number needs more than 64 bits. The field holds its lowest 64 bits.
     TooLarge(u64),
-    /// The number in the field is encoded in more bytes than it needs.
+    /// The number is encoded in more bytes than necessary. The field holds the decoded number.
     Padded(u64),
 }
 
@@ -29,7 +30,7 @@ pub fn size_bytes(number: u64) -> usize {
     bits.div_ceil(7).max(1) as usize
 }
 
-/// Pushes `number` to `out`.
+/// Appends the encoding of `number` to `out`.
 #[inline]
 pub fn push(mut number: u64, out: &mut Vec<u8>) {
     while number >= 0x80 {
@@ -61,7 +62,8 @@ pub fn take(bytes: &mut &[u8]) -> Result<u64, VarintError> {
     Err(VarintError::TooLarge(number))
 }
 
-/// The number that stands at `at` of `bytes`, and where it ends; `None` if none does.
+/// Decodes the number at offset `at`, and returns it with the offset at which its encoding ends.
+/// Returns `None` if there is no valid number.
 #[inline]
 pub fn read(bytes: &[u8], at: usize) -> Option<(u64, usize)> {
     let first = *bytes.get(at)?;
@@ -77,7 +79,7 @@ fn read_long(bytes: &[u8], at: usize) -> Option<(u64, usize)> {
     Some((number, bytes.len() - rest.len()))
 }
 
-/// A number that must fit a length in memory.
+/// Decodes a number that must fit in a `usize`.
 #[inline]
 pub fn read_len(bytes: &[u8], at: usize) -> Option<(usize, usize)> {
     let (number, at) = read(bytes, at)?;

@@ -1,79 +1,83 @@
-//! What only some protocols have to look at: the ranges of a ring, hints, conflicting versions.
+//! Protocol-specific state for inspection, such as ring ranges, hints and conflicting versions.
 //!
-//! A node tells its own part of each such thing as a [`Section`]. The parts of one title are shown beside each other, a row for
-//! each node, so nodes of one protocol use the same titles and the same places.
+//! Each node describes its part of this state as a [`Section`]. Sections with the same title are
+//! shown together, one row per node, so all nodes of a protocol use the same titles and the same
+//! axis.
 
 use super::Positions;
 
-/// What a node has of something that only some protocols have.
+/// The part of some protocol-specific state that belongs to one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Section {
-    /// What it is: `Ring`. The same on every node that has a part in it.
+    /// The section's title, such as `Ring`. It is the same on every node that contributes to the
+    /// section.
     pub title: &'static str,
-    /// What its places are.
+    /// The unit of the section's axis.
     pub places: Places,
-    /// What the states of extents mean here, in a few words each.
+    /// A short explanation of what each extent state means in this section.
     pub legend: Vec<(State, &'static str)>,
-    /// What the node has there, in the order of places.
+    /// The node's extents, in order of position.
     pub extents: Vec<Extent>,
-    /// How the node stands, in a few words; may be empty.
+    /// A short summary of the node's status. May be empty.
     pub summary: String,
-    /// What else there is to say of it.
+    /// Additional facts about the node.
     pub facts: Vec<Fact>,
-    /// Whether a report on a run should tell it as it is in the end.
+    /// Whether the report of a run should include the section's final state.
     pub is_reported: bool,
 }
 
-/// What the places of a section are.
+/// The unit of a section's axis.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Places {
-    /// Positions that are counted, by what one of them is called: `entry` of a log, `version` of a key.
+    /// Numbered positions. The string is the term for one position, such as `entry` for a log or
+    /// `version` for a key.
     Counted(&'static str),
-    /// Thousandths of a whole, such as of a ring of hashes.
+    /// Thousandths of a whole, such as a hash ring.
     Thousandths,
 }
 
-/// Consecutive places of which the same is to be said.
+/// A range of consecutive positions that share the same state and description.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Extent {
-    /// The first.
+    /// The start of the range (inclusive).
     pub from: u64,
-    /// The first that no longer belongs to it.
+    /// The end of the range (exclusive).
     pub to: u64,
-    /// How it stands.
+    /// The state of the range.
     pub state: State,
-    /// A short name, such as the writer's or an epoch; may be empty.
+    /// A short label, such as the name of a writer or an epoch. May be empty.
     pub label: String,
-    /// All about it, in a few words.
+    /// A brief human-readable description of the range.
     pub words: String,
 }
 
-/// How an extent stands.
+/// The state of an extent.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum State {
-    /// It is as it should be.
+    /// The extent is in its intended state.
     Settled,
-    /// Work on it is under way.
+    /// Work on the extent is in progress.
     UnderWay,
-    /// It waits for something.
+    /// The extent is waiting to be processed.
     Pending,
-    /// It is no longer needed.
+    /// The extent is no longer needed.
     Obsolete,
-    /// It contradicts what another node has.
+    /// The extent conflicts with another node's data.
     Conflicting,
 }
 
 /// A fact about a node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Fact {
-    /// What it is about, in a word.
+    /// A one-word name for the fact.
     pub name: String,
-    /// The fact.
+    /// The fact's value, as text.
     pub value: String,
 }
 
 impl Section {
-    /// A log of which no more can be told than how far a replica has got with it.
+    /// Creates a section for a log whose only known details are a replica's written, durable and
+    /// applied positions.
     pub fn progress(title: &'static str, positions: Positions) -> Self {
         let Positions {
             written,

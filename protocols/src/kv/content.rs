@@ -1,28 +1,29 @@
-//! What a key holds that is more than one value, as the bytes of a value.
+//! Encodes composite contents of a key, such as siblings or sets, as the bytes of a single value.
 //!
-//! Replicas keep bytes and clients are answered with bytes. One value is its own bytes. Everything else begins with a byte that no text
-//! begins with, so that whoever shows it can tell: what scenarios write are texts.
+//! Replicas store bytes and return bytes to clients. A single value is stored unchanged. Every
+//! other kind of content starts with a byte that cannot occur at the start of a text string.
+//! Scenarios write only text, so display code can distinguish single values from composite content.
 
 use bytes::{BufMut, Bytes, BytesMut};
 
-/// No text in UTF-8 has this byte.
+/// A byte that never occurs in UTF-8 text.
 const MARK: u8 = 0xFF;
 
-/// What a key holds.
+/// The contents of a key.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Content {
-    /// One value.
+    /// A single value.
     Value(Bytes),
-    /// What was written at the same time, side by side.
+    /// Values that were written concurrently and are all kept.
     Siblings(Vec<Bytes>),
-    /// A number that is added to.
+    /// The value of a counter.
     Number(i64),
     /// The elements of a set or a list.
     Elements(Vec<Bytes>),
 }
 
 impl Content {
-    /// As a replica keeps it, and a client is answered.
+    /// Encodes the content as replicas store it and as clients receive it.
     pub fn into_bytes(self) -> Bytes {
         let (kind, parts) = match self {
             Self::Value(value) => return value,
@@ -38,7 +39,8 @@ impl Content {
         bytes.freeze()
     }
 
-    /// The other way. Bytes that are nothing else are one value.
+    /// Decodes content from bytes. Bytes that are not a composite encoding are treated as a single
+    /// value.
     pub fn from_bytes(bytes: &Bytes) -> Self {
         Self::read(bytes).unwrap_or_else(|| Self::Value(bytes.clone()))
     }

@@ -2,10 +2,11 @@
 
 use std::fmt;
 
-/// How many replicas must answer a request before it succeeds. The names are those of Cassandra.
+/// The number of replicas that must respond for a request to succeed. The names follow Cassandra.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Level {
-    /// One replica. A write also succeeds if the only answer comes from a node that keeps it as a hint.
+    /// One replica. A write also succeeds if the only response comes from a node that stores it as
+    /// a hint.
     Any,
     /// One replica.
     One,
@@ -18,19 +19,21 @@ pub enum Level {
     Quorum,
     /// Every replica of the key.
     All,
-    /// A majority of the replicas in the site of the node that coordinates the request.
+    /// A majority of the replicas in the coordinator's site.
     LocalQuorum,
     /// A majority of the replicas in each site.
     EachQuorum,
-    /// So many replicas, or all if there are fewer. See [`Level::replicas`]. A count of 0 is [`Level::LOCAL_ONE`].
+    /// The given number of replicas, or all replicas if there are fewer. See [`Level::replicas`]. A
+    /// count of 0 means [`Level::LOCAL_ONE`].
     Count(u32),
 }
 
 impl Level {
-    /// One replica in the site of the node that coordinates the request. It is a constant so that exhaustive matches on `Level` keep compiling.
+    /// One replica in the coordinator's site. This is a constant rather than a variant so that
+    /// exhaustive matches on `Level` keep compiling.
     pub const LOCAL_ONE: Self = Self::Count(0);
 
-    /// All levels by the names that files use.
+    /// The named levels, with the names used in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("any", Self::Any),
         ("one", Self::One),
@@ -43,7 +46,7 @@ impl Level {
         ("local-one", Self::LOCAL_ONE),
     ];
 
-    /// So many replicas, by the name of the level where there is one.
+    /// Returns the level that requires `count` replicas, using a named variant if there is one.
     pub const fn replicas(count: u32) -> Self {
         match count {
             0 | 1 => Self::One,
@@ -53,7 +56,8 @@ impl Level {
         }
     }
 
-    /// The number of replicas that it needs, unless that depends on how many the key has.
+    /// Returns the number of replicas required, or `None` if that depends on how many replicas the
+    /// key has.
     pub const fn fixed_count(self) -> Option<u32> {
         match self {
             Self::Any | Self::One | Self::LOCAL_ONE => Some(1),
@@ -65,7 +69,7 @@ impl Level {
     }
 }
 
-/// Prints as files have it: `quorum`, `4`.
+/// Formats the level as it is written in scenario files, such as `quorum` or `4`.
 impl fmt::Display for Level {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match Self::CATALOG.iter().find(|(_, it)| it == self) {

@@ -1,17 +1,20 @@
-//! A client's calls: what the clients of all protocols do alike, whomever they ask.
+//! Call tracking shared by the clients of all protocols, regardless of which replicas they contact.
 //!
 //! ```text
 //!   on_request     check ─► next_call ─► in_turn ─► (the protocol sends it) ─► opens
-//!                                           └─ a write that has to wait: `end` gives it back in its turn
-//!   on_message     take ─► end              `None`: the answer came too late
-//!   the time-out   take ─► end
+//!                                           └─ a write that must wait: `end` returns it when it is next
+//!   on_message     take ─► end              `None`: the response came too late
+//!   the timeout    take ─► end
 //! ```
 //!
-//! - A call is named by its client's session and a number in it. A retry is the same call, by which replicas recognise it.
-//! - Where writes go [in turn](Calls::in_turn), a client has one open at a time, so that its writes reach the log in their order and a
-//!   replica need only remember the last.
-//! - A call without an answer in time ends as [`Info`](Outcome::Info): nobody knows what becomes of it. A write may be in the log, or may
-//!   come there yet. A read has no effect either way; it is reported alike, since a client's timeout is no answer.
+//! - A call is identified by its client's session and a sequence number within that session. A
+//!   retry has the same identifier, which lets replicas recognise it.
+//! - If writes are sent [in turn](Calls::in_turn), a client has only one write outstanding at a
+//!   time. Its writes then reach the log in order, and a replica needs to remember only the last
+//!   one.
+//! - A call that times out ends as [`Info`](Outcome::Info), because its outcome is unknown. A write
+//!   may already be in the log, or may reach it later. A read has no effect in either case, but it
+//!   is reported in the same way because a timeout is not a response.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -25,31 +28,31 @@ use super::state::{USER_KEY_BYTES_MAX, engine_key};
 use crate::kv::{CausalContext, Operation, Reply};
 use crate::storage::{Change, EngineError, VALUE_BYTES_MAX};
 
-/// Writes that wait for their turn, at the most; one more fails as overloaded.
+/// The maximum number of writes that a client can queue. Further writes fail as overloaded.
 pub const WAITING_WRITES_MAX: usize = 1024;
 
-/// The calls of a client that are not over. `T` is what its protocol keeps of each.
+/// A client's unfinished calls. `T` is the protocol-specific state of each call.
 #[derive(Clone, Debug)]
 pub(super) struct Calls<T> {
     session: u32,
-    /// How many calls there have been in this session.
+    /// The number of calls started in this session.
     count: u64,
     open: Vec<OpenCall<T>>,
-    /// Writes that wait for the one before them, in their order.
+    /// The writes that are queued behind an earlier write, in order.
     waiting: VecDeque<OpenCall<T>>,
 }
 
-/// A call that is not over.
+/// An unfinished call.
 #[derive(Clone, Debug)]
 pub(super) struct OpenCall<T> {
     pub(super) call: Call,
     pub(super) request: RequestId,
     pub(super) is_write: bool,
-    /// The replica it must go to, where the user says so.
+    /// The replica that the call must be sent to, if the user specified one.
     pub(super) at: Option<NodeId>,
     pub(super) give_up: TimerHandle,
     pub(super) retry: Option<TimerHandle>,
-    /// What the protocol keeps of it.
+    /// The protocol-specific state of the call.
     pub(super) details: T,
 }
 
@@ -63,7 +66,7 @@ impl<T> OpenCall<T> {
 }
 
 impl<T> Calls<T> {
-    /// Begins a new session, which is durable before its first call leaves.
+    /// Starts a new session and makes it durable before its first call is sent.
     pub(super) fn boot(disk: &mut dyn Disk) -> Result<Self, EngineError> {
         Ok(Self {
             session: begin_session(disk)?,
@@ -73,7 +76,8 @@ impl<T> Calls<T> {
         })
     }
 
-    /// Refuses what no log of whole values takes, and one write too many.
+    /// Rejects an operation that is not supported by a log of whole values. Also rejects an
+    /// oversized operation, or a write when the write queue is full.
     pub(super) fn check(&self, operation: &Operation, size: StoredSize) -> Result<(), Reason> {
         match operation.is_plain() {
             true => self.check_size(operation, size),
@@ -81,7 +85,8 @@ impl<T> Calls<T> {
         }
     }
 
-    /// The same for protocols with counters, sets and lists.
+    /// Rejects an oversized operation, or a write when the write queue is full. Protocols with
+    /// counters, sets and lists use this instead of `check`.
     pub(super) fn check_size(&self, operation: &Operation, size: StoredSize) -> Result<(), Reason> {
         let is_too_long = size.key_bytes > USER_KEY_BYTES_MAX || size.value_bytes > VALUE_BYTES_MAX;
         if is_too_long {
@@ -93,7 +98,7 @@ impl<T> Calls<T> {
         Ok(())
     }
 
-    /// Names the next call.
+    /// Allocates the identifier of the next call.
     pub(super) fn next_call(&mut self) -> Call {
         self.count += 1;
         Call {
@@ -102,7 +107,8 @@ impl<T> Calls<T> {
         }
     }
 
-    /// Gives a call back that may be sent now. A write waits until the one before it is over.
+    /// Returns the call if it can be sent now. A write is queued instead if an earlier write is
+    /// still outstanding.
     pub(super) fn in_turn(&mut self, call: OpenCall<T>) -> Option<OpenCall<T>> {
         if call.is_write && self.open.iter().any(|it| it.is_write) {
             self.waiting.push_back(call);
@@ -111,12 +117,12 @@ impl<T> Calls<T> {
         Some(call)
     }
 
-    /// A call waits for its answer from here on.
+    /// Registers a call as waiting for a response.
     pub(super) fn opens(&mut self, call: OpenCall<T>) {
         self.open.push(call);
     }
 
-    /// Those that wait for an answer.
+    /// Returns the calls that are waiting for a response.
     pub(super) fn open(&self) -> &[OpenCall<T>] {
         &self.open
     }
@@ -129,12 +135,13 @@ impl<T> Calls<T> {
         self.open.iter_mut().find(|it| it.call == call)
     }
 
-    /// Takes a call out that waits for an answer. `None`: it was given up, or answered before, or it is of an earlier life.
+    /// Removes and returns a call that is waiting for a response. Returns `None` if the call has
+    /// timed out, has already been answered, or belongs to an earlier incarnation.
     pub(super) fn take(&mut self, call: Call) -> Option<OpenCall<T>> {
         self.take_if(call, |_| true)
     }
 
-    /// The same, where its protocol waits for this.
+    /// Like `take`, but removes the call only if `is_wanted` returns `true` for it.
     pub(super) fn take_if(
         &mut self,
         call: Call,
@@ -145,7 +152,8 @@ impl<T> Calls<T> {
         Some(self.open.swap_remove(index))
     }
 
-    /// A call is over: its user is answered. Returns the write whose turn has come.
+    /// Finishes a call and replies to the user. Returns the queued write that can now be sent, if
+    /// any.
     pub(super) fn end<P: Process<Reply = Reply>>(
         &mut self,
         mut call: OpenCall<T>,
@@ -160,13 +168,13 @@ impl<T> Calls<T> {
         }
     }
 
-    /// How many calls are not over.
+    /// Returns the number of unfinished calls.
     pub(super) fn len(&self) -> usize {
         self.open.len() + self.waiting.len()
     }
 }
 
-/// What a store keeps of an operation's key and value.
+/// The stored size of an operation's key and value.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct StoredSize {
     pub(super) key_bytes: usize,
@@ -174,7 +182,7 @@ pub(super) struct StoredSize {
 }
 
 impl StoredSize {
-    /// Nothing but what the user says.
+    /// Returns the size of the user's key and value, without any metadata.
     pub(super) fn of(operation: &Operation) -> Self {
         let value_bytes = match operation {
             Operation::Put { value, .. }
@@ -189,7 +197,7 @@ impl StoredSize {
     }
 }
 
-/// What a client asks of the log that writes.
+/// Builds the log proposal for a client's write.
 pub(super) fn proposal(client: NodeId, call: Call, operation: Operation) -> Arc<Proposal> {
     let change = match operation {
         Operation::Put { key, value } | Operation::Create { key, value } => {
@@ -202,7 +210,7 @@ pub(super) fn proposal(client: NodeId, call: Call, operation: Operation) -> Arc<
     Arc::new(Proposal { origin, change })
 }
 
-/// What a user is told that a replica has answered.
+/// Builds the successful outcome that the user receives when a replica has responded.
 pub(super) fn answered(by: NodeId, value: Option<Bytes>, position: LogIndex) -> Outcome<Reply> {
     let position = position.0;
     Outcome::Ok(Reply {

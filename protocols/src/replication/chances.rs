@@ -1,4 +1,4 @@
-//! What can happen to any cluster in a random run, whatever its clients ask.
+//! The random events that can affect any test cluster, independently of its clients' requests.
 
 use proptest::prelude::*;
 use seedbed_sim::{NodeId, Process, Span};
@@ -7,7 +7,8 @@ use super::test_cluster::TestCluster;
 use crate::inspect::Inspect;
 use crate::kv::{Reply, Request};
 
-/// Numbers choose among what there is, modulo how much that is.
+/// A random event in a test run. Each number selects a target, such as a message or a node, modulo
+/// the number of candidates.
 #[derive(Clone, Debug)]
 pub(super) enum Chance {
     Deliver(u8),
@@ -41,7 +42,8 @@ pub(super) fn chance() -> impl Strategy<Value = Chance> {
 }
 
 impl<P: Process<Request = Request, Reply = Reply> + Inspect> TestCluster<P> {
-    /// Lets it happen. `is_never_repeated` exempts messages whose second effect the protocol does not rule out.
+    /// Applies the event to the cluster. `is_never_repeated` identifies messages that must not be
+    /// duplicated, because the protocol does not prevent them from taking effect twice.
     pub(super) fn take(
         &mut self,
         chance: &Chance,

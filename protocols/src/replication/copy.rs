@@ -1,28 +1,31 @@
-//! A copy of a replica's state on its way into another: for one that has nothing, or that lacks what no log has any more.
+//! State transfer, which copies one replica's state to another. It is used when the receiver is
+//! empty or needs entries that are no longer in any log.
 //!
-//! The copy comes in parts, and goes into a file of its own first. What the replica had stays as it is, and serves, until the
-//! copy is whole. A crash at any moment leaves one of three things, told apart by the file's name:
-//!
-//! ```text
-//!   copy.part    it is coming in           a crash leaves the parts that were durable, and the rest is asked for
-//!      │  rename, when it is whole and durable
-//!   copy.whole   it takes the place of     a crash lets it begin again: everything else is removed, the log begins after the
-//!      │         everything else           entry that the copy is bound to, and the engine is filled
-//!      ├─► removed, when the engine is durable
-//!   copy.base    (an engine in memory)     it is filled from the copy at each start, and then from the log
-//! ```
-//!
-//! The files are framed as [`frame`](crate::storage::frame) says, with the magic `seedcopy` and version 1. Numbers are
-//! little-endian. A frame's payload is one of
+//! The copy arrives in parts and is first written to a separate file. The replica keeps its
+//! existing data and continues to serve from it until the copy is complete. A crash at any moment
+//! leaves one of three states, identified by the file's name:
 //!
 //! ```text
-//!   begins   1u8 · index u64 · epoch u64               the first: the copy is of the state after this entry
-//!   rows     2u8 · rows of: length of the key u32 · of the value u32 · key · value
-//!   ends     3u8 · index u64 · epoch u64               the last: the entry after which the log goes on
+//!   copy.part    being received            after a crash, the durable parts are kept and the rest is requested
+//!      │  renamed once complete and durable
+//!   copy.whole   being installed in place  after a crash, installation restarts: all other data is removed, the log starts
+//!      │         of all other data         after the copy's entry, and the engine is loaded
+//!      ├─► removed once the engine is durable
+//!   copy.base    (in-memory engines only)  at each start, the engine is loaded from the copy and then from the log
 //! ```
 //!
-//! A copy says twice which entry it belongs to, and should say the same. Where rows are copied while they change, without a
-//! snapshot, it can't: what the first rows are is older than what the last ones are.
+//! The files use the format described in [`frame`](crate::storage::frame), with the magic string
+//! `seedcopy` and version 1. Numbers are little-endian. Each frame has one of these payloads:
+//!
+//! ```text
+//!   begins   1u8 · index u64 · epoch u64               first frame: the copy holds the state after this entry
+//!   rows     2u8 · for each row: key length u32 · value length u32 · key · value
+//!   ends     3u8 · index u64 · epoch u64               last frame: the log continues after this entry
+//! ```
+//!
+//! A copy records its log entry in both the first and the last frame, and the two should match.
+//! They can differ if rows change while they are copied without a snapshot, because the first rows
+//! are then older than the last.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, DiskError, OpenMode};
@@ -35,7 +38,7 @@ const PART_NAME: &str = "copy.part";
 const WHOLE_NAME: &str = "copy.whole";
 const BASE_NAME: &str = "copy.base";
 
-/// What the header of a copy's file says.
+/// The header fields that identify a copy file.
 const FILE_KIND: FileKind = FileKind {
     magic: *b"seedcopy",
     version: 1,
@@ -46,26 +49,27 @@ const BEGINS: u8 = 1;
 const ROWS: u8 = 2;
 const ENDS: u8 = 3;
 
-/// A copy in its file.
+/// A copy of a replica's state, stored in a file.
 #[derive(Clone, Debug)]
 pub struct Copy {
     frames: FrameLog,
     of: EntryId,
-    /// Where the parts stand in the file.
+    /// The file offset of each part.
     parts: Vec<u64>,
-    /// The last key that has come.
+    /// The last key received.
     last_key: Option<Bytes>,
     ends: Option<EntryId>,
 }
 
-/// Whether a file of this name is a copy.
+/// Returns whether `name` is the name of a copy file.
 pub fn is_file_of_copy(name: &str) -> bool {
     let name = name.strip_suffix(".new").unwrap_or(name);
     [PART_NAME, WHOLE_NAME, BASE_NAME].contains(&name)
 }
 
 impl Copy {
-    /// Begins a file for a copy of the state after this entry, in the place of one that was never whole.
+    /// Creates the file for a copy of the state after the entry `of`, replacing any incomplete
+    /// copy.
     pub fn begin(disk: &mut dyn Disk, of: EntryId) -> Result<Self, EngineError> {
         match disk.remove(PART_NAME) {
             Ok(()) | Err(DiskError::NotFound(_)) => {}
@@ -84,17 +88,17 @@ impl Copy {
         })
     }
 
-    /// What has come of a copy that is not whole; `None` where there is nothing to go on with.
+    /// Opens a partially received copy, or returns `None` if there is no copy to resume.
     pub fn begun(disk: &mut dyn Disk) -> Result<Option<Self>, EngineError> {
         Self::open(disk, PART_NAME)
     }
 
-    /// A copy that is whole, and was not put in its place.
+    /// Opens a complete copy that has not been installed yet, if there is one.
     pub fn whole(disk: &mut dyn Disk) -> Result<Option<Self>, EngineError> {
         Self::open(disk, WHOLE_NAME)
     }
 
-    /// The copy from which an engine is filled that keeps nothing itself.
+    /// Opens the copy from which an in-memory engine is loaded, if there is one.
     pub fn base(disk: &mut dyn Disk) -> Result<Option<Self>, EngineError> {
         Self::open(disk, BASE_NAME)
     }
@@ -131,22 +135,23 @@ impl Copy {
         }))
     }
 
-    /// The entry after which the state was copied.
+    /// Returns the last log entry that had been applied when the state was copied.
     pub fn of(&self) -> EntryId {
         self.of
     }
 
-    /// How many parts there are.
+    /// Returns the number of parts.
     pub fn parts(&self) -> u32 {
         u32::try_from(self.parts.len()).expect("fewer parts than 2³²")
     }
 
-    /// The last key that has come.
+    /// Returns the last key received.
     pub fn last_key(&self) -> Option<&Bytes> {
         self.last_key.as_ref()
     }
 
-    /// The next part has come. It is made durable in a while, so that a crash does not cost all of them.
+    /// Appends the next part and starts a background sync, so that a crash does not lose all the
+    /// parts received so far.
     pub fn push(&mut self, disk: &mut dyn Disk, rows: &[Row]) -> Result<(), EngineError> {
         let offset = self
             .frames
@@ -159,7 +164,8 @@ impl Copy {
         Ok(())
     }
 
-    /// All parts have come, and the log goes on after this entry. From here on the copy counts, and nothing else on this disk.
+    /// Marks the copy as complete, with the log continuing after the entry `ends`. From this point,
+    /// the copy supersedes all other data on the disk.
     pub fn complete(&mut self, disk: &mut dyn Disk, ends: EntryId) -> Result<(), EngineError> {
         self.frames.append(disk, &encode_id(ENDS, ends))?;
         self.frames.freeze(disk)?;
@@ -168,22 +174,23 @@ impl Copy {
         Ok(disk.sync_dir()?)
     }
 
-    /// The entry after which the log goes on.
+    /// Returns the entry after which the log continues.
     ///
     /// # Panics
-    /// When the copy is not whole.
+    /// Panics if the copy is incomplete.
     pub fn ends(&self) -> EntryId {
         self.ends.expect("a whole copy says where it ends")
     }
 
-    /// Reads a part.
+    /// Reads the rows of the part with the given number.
     pub fn read(&mut self, disk: &mut dyn Disk, number: u32) -> Result<Vec<Row>, EngineError> {
         let offset = self.parts[number as usize];
         let payload = self.frames.read(disk, offset)?;
         decode_rows(&payload).map_err(|what| self.frames.corrupt(offset, &what))
     }
 
-    /// The copy is in its place. It is removed, or kept for an engine that would forget it.
+    /// Cleans up after the copy has been installed. Removes the file unless the engine does not
+    /// persist its data and therefore still needs the copy.
     pub fn settle(self, disk: &mut dyn Disk, is_needed: bool) -> Result<(), EngineError> {
         self.frames.close(disk)?;
         match is_needed {
@@ -221,7 +228,7 @@ fn encode_rows(rows: &[Row], out: &mut Vec<u8>) {
     }
 }
 
-/// Rows from a whole payload, whose bytes they share.
+/// Decodes the rows in a complete frame payload. The rows share the payload's bytes.
 fn decode_rows(payload: &Bytes) -> Result<Vec<Row>, String> {
     let short = || "a row is longer than its part".to_owned();
     let mut rest = payload.slice(1..);

@@ -1,8 +1,10 @@
-//! A host that is driven by hand: the test decides what happens next, to any message, sync, timer or node.
+//! A manually driven host, in which the test decides what happens next to every message, sync,
+//! timer and node.
 //!
-//! It is meaner than a network: a message may be delivered at any later time, before or after any other, twice or never,
-//! also to a later life of its receiver. A sync takes a millisecond of virtual time, and everything else takes none, so
-//! that a crash may come before or after the completion of a sync, told to the node or not.
+//! This host is more adversarial than a network. A message may be delivered at any later time, in
+//! any order, twice or not at all, and even to a later incarnation of its receiver. A sync takes
+//! one millisecond of virtual time and everything else is instantaneous. A crash can therefore
+//! occur before or after a sync completes, whether or not the node has been notified.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -20,7 +22,7 @@ use seedbed_sim::{
 use super::log::Entry;
 use crate::storage::Change;
 
-/// What a log's changes add up to.
+/// Returns the key-value pairs that result from applying the log entries.
 pub(crate) fn added_up(entries: &[Entry]) -> Vec<(Bytes, Bytes)> {
     let mut map = BTreeMap::new();
     for entry in entries {
@@ -34,10 +36,12 @@ pub(crate) fn added_up(entries: &[Entry]) -> Vec<(Bytes, Bytes)> {
     map.into_iter().collect()
 }
 
-/// Whether one of so many drawn runs breaks what should hold, or panics: that is how a property shows that it finds a planted bug.
+/// Returns whether any of `count` generated runs violates the property or panics. Property tests
+/// use this function to show that they detect a planted bug.
 ///
-/// Each run has a number, and is the same each time. A search can take minutes, so a run that was seen to break it is tried `first`;
-/// where a change of the code has made another run of it, the search finds the next.
+/// Runs are numbered and deterministic. A search can take minutes, so the run numbered `first`,
+/// which is known to violate the property, is tried before the others. If a code change has altered
+/// that run, the search finds another.
 pub(crate) fn is_broken<S: Strategy>(
     runs: &S,
     count: u16,
@@ -55,10 +59,10 @@ pub(crate) fn is_broken<S: Strategy>(
     })
 }
 
-/// How long a sync takes.
+/// The duration of a sync.
 const SYNC: Span = Span::from_millis(1);
 
-/// What nodes did that can be seen.
+/// An observable action of a node.
 #[derive(Clone, Debug)]
 pub(crate) enum Event<P: Process> {
     Sent {
@@ -75,23 +79,24 @@ pub(crate) enum Event<P: Process> {
         node: NodeId,
         note: P::Note,
     },
-    /// It stopped itself.
+    /// The node halted itself.
     Halted {
         node: NodeId,
         halt: Halt,
     },
-    /// It was killed in the disk operation that was armed.
+    /// The node was killed by a crash injected during a disk operation.
     Killed {
         node: NodeId,
     },
-    /// Another node has had it switched off. It comes back when the test boots it, also where the power returns by itself.
+    /// Another node powered this node off. This node restarts only when the test boots it, even if
+    /// the other node asked for power to be restored automatically.
     SwitchedOff {
         node: NodeId,
         by: NodeId,
     },
 }
 
-/// A message on its way.
+/// A message in flight.
 #[derive(Clone, Debug)]
 pub(crate) struct InFlight<P: Process> {
     pub(crate) from: NodeId,
@@ -106,27 +111,29 @@ pub(crate) struct HostedNode<P: Process> {
     pub(crate) disk: SimDisk,
     random: Stream,
     timer_count: u64,
-    /// How far its wall clock is ahead.
+    /// The amount by which the node's wall clock is ahead.
     wall_ahead: Span,
     pub(crate) timers: BTreeMap<TimerHandle, P::Timer>,
-    /// Syncs that the node was not told of, with the instants of their completion.
+    /// The syncs whose completion has not yet been reported to the node, with their completion
+    /// times.
     pub(crate) syncs: VecDeque<(SyncTicket, Instant)>,
 }
 
-/// The host.
+/// A manually driven host for a cluster of nodes.
 #[derive(Clone)]
 pub(crate) struct Harness<P: Process> {
     pub(crate) now: Instant,
     pub(crate) nodes: Vec<HostedNode<P>>,
-    /// Oldest first.
+    /// The messages in flight, oldest first.
     pub(crate) in_flight: Vec<InFlight<P>>,
-    /// What happened since it was last emptied.
+    /// The events recorded since this list was last cleared.
     pub(crate) events: Vec<Event<P>>,
     requests: u64,
 }
 
 impl<P: Process> Harness<P> {
-    /// Nodes with these configurations, none of which has booted. A crash leaves on each disk what the policy says.
+    /// Creates a node for each configuration, without booting any of them. The `crash` policy
+    /// determines what a crash leaves on each disk.
     pub(crate) fn new(configs: Vec<P::Config>, crash: CrashPolicy) -> Self {
         let disk = DiskConfig {
             sync_latency: SYNC,
@@ -168,7 +175,7 @@ impl<P: Process> Harness<P> {
         (0..self.nodes.len() as u32).map(NodeId)
     }
 
-    /// Lets virtual time pass.
+    /// Advances virtual time by `span`.
     pub(crate) fn wait(&mut self, span: Span) {
         self.now += span;
     }
@@ -188,7 +195,7 @@ impl<P: Process> Harness<P> {
         });
     }
 
-    /// A user asks a node that is up.
+    /// Submits a user's request to a running node.
     pub(crate) fn request(&mut self, id: NodeId, request: P::Request) -> RequestId {
         self.requests += 1;
         let request_id = RequestId(self.requests);
@@ -198,7 +205,7 @@ impl<P: Process> Harness<P> {
         request_id
     }
 
-    /// Delivers the message at `index` of those in flight; one to a node that is down is lost.
+    /// Delivers the in-flight message at `index`. The message is lost if its receiver is down.
     pub(crate) fn deliver(&mut self, index: usize) {
         let InFlight { from, to, message } = self.in_flight.remove(index);
         if self.is_up(to) {
@@ -206,7 +213,7 @@ impl<P: Process> Harness<P> {
         }
     }
 
-    /// Completes the oldest sync of a node, and tells it. `false` when there is none.
+    /// Completes a node's oldest sync and notifies the node. Returns `false` if no sync is pending.
     pub(crate) fn complete_sync(&mut self, id: NodeId) -> bool {
         let Some((ticket, done)) = self.node_mut(id).syncs.pop_front() else {
             return false;
@@ -216,7 +223,8 @@ impl<P: Process> Harness<P> {
         true
     }
 
-    /// Fires the earliest timer of a node, or the earliest for which `is_wanted`. `false` when there is none.
+    /// Fires a node's earliest timer that satisfies `is_wanted`. Returns `false` if there is no
+    /// such timer.
     pub(crate) fn fire(&mut self, id: NodeId, is_wanted: impl Fn(&P::Timer) -> bool) -> bool {
         let mut timers = self.node(id).timers.iter();
         let Some((handle, _)) = timers.find(|(_, timer)| is_wanted(timer)) else {
@@ -231,7 +239,7 @@ impl<P: Process> Harness<P> {
         true
     }
 
-    /// Crashes a node: what is not durable by now is gone.
+    /// Crashes a node, discarding everything that is not yet durable.
     pub(crate) fn crash(&mut self, id: NodeId) {
         let now = self.now;
         let node = self.node_mut(id);
@@ -241,19 +249,19 @@ impl<P: Process> Harness<P> {
         node.syncs.clear();
     }
 
-    /// Crashes a node and puts an empty disk in the place of its own.
+    /// Crashes a node and replaces its disk with an empty one.
     pub(crate) fn replace(&mut self, id: NodeId) {
         self.crash(id);
         let node = self.node_mut(id);
         node.disk = SimDisk::named(*node.disk.config(), Seed(1), &format!("{id}"));
     }
 
-    /// Delivers and completes everything there is, oldest first, until nothing is left. Timers do not fire.
+    /// Delivers messages and completes syncs, oldest first, until none remain. Timers do not fire.
     pub(crate) fn drain(&mut self) {
         self.drain_but(|_| false);
     }
 
-    /// The same, but loses some messages.
+    /// Like `drain`, but drops the messages for which `is_lost` returns `true`.
     pub(crate) fn drain_but(&mut self, is_lost: impl Fn(&InFlight<P>) -> bool) {
         for _ in 0..100_000 {
             self.in_flight.retain(|it| !is_lost(it));
@@ -306,7 +314,8 @@ impl<P: Process> Harness<P> {
             service_time: Span::ZERO,
         });
         let result = call(&mut node.process, &mut cx);
-        // Nobody else does anything while a handler waits for its disk; that only makes the clocks jump.
+        // No other node runs while a handler waits for its disk, so the wait only advances the
+        // clocks.
         self.now = node.disk.now();
         let mut syncs = Vec::new();
         node.disk.take_pending_syncs(&mut syncs);

@@ -1,8 +1,10 @@
-//! Journals: large records are stored as a snapshot and the changes since.
+//! Journals, which store a large record as a snapshot followed by the changes made since.
 //!
-//! A text or a set grows by small changes. Writing the whole record after each of n changes would write n² bytes. So once a record has
-//! [`SNAPSHOT_BYTES_MIN`] bytes, each change becomes a row of its own, called an entry. When the entries would exceed the snapshot's
-//! size, one batch replaces the snapshot and deletes them. The bytes written are then proportional to the bytes changed.
+//! A text or a set grows through small changes. Rewriting the whole record after each of n changes
+//! would write O(n²) bytes. Once a record reaches [`SNAPSHOT_BYTES_MIN`] bytes, each change is
+//! therefore stored as a separate row, called an entry. When the entries would exceed the
+//! snapshot's size, a single batch replaces the snapshot and deletes them. The number of bytes
+//! written is then proportional to the number of bytes changed.
 //!
 //! ```text
 //!   u KEY                     the record as of the snapshot
@@ -10,7 +12,8 @@
 //!   j LENGTH KEY 1 …
 //! ```
 //!
-//! The current state of such a record stays in memory, so reading it costs no disk operation. Recovery replays the entries.
+//! The current state of a journalled record stays in memory, so reading it requires no disk access.
+//! Recovery replays the entries.
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -18,16 +21,17 @@ use imbl::OrdMap;
 use super::state::engine_key;
 use crate::storage::{Change, KEY_BYTES_MAX, Row};
 
-/// Smaller records are always written whole.
+/// The minimum size of a record that gets a journal. Smaller records are always written in full.
 const SNAPSHOT_BYTES_MIN: usize = 4096;
 
 /// The first byte of an entry's key.
 const ENTRY: u8 = b'j';
 
-/// The bytes of an entry's key besides the record's key: the prefix, the length and the number.
+/// The size of an entry's key, excluding the record's key. It covers the prefix, the length and the
+/// entry number.
 const ENTRY_KEY_BYTES: usize = 1 + 4 + 8;
 
-/// The large records of a replica. Forks share them.
+/// The journals of a replica's large records. Forks share this data.
 #[derive(Clone, Debug)]
 pub(super) struct Journals<R> {
     by_key: OrdMap<Bytes, Journal<R>>,
@@ -38,7 +42,7 @@ struct Journal<R> {
     /// The snapshot with all entries applied.
     record: R,
     entry_count: u64,
-    /// How many more bytes of entries may follow the snapshot.
+    /// The remaining space for entries, in bytes, before a new snapshot is needed.
     room_bytes: usize,
 }
 
@@ -49,8 +53,9 @@ impl<R: Clone> Journals<R> {
         }
     }
 
-    /// Recovers the records that have entries from all rows of an engine, in key order. `replay` gets a key, its snapshot and its
-    /// entries. The error says what is wrong with the rows.
+    /// Recovers the records that have journal entries. `rows` must contain all of the engine's rows
+    /// in key order. `replay` receives each record's key, snapshot and entries. Returns a
+    /// descriptive error if the rows are invalid.
     pub(super) fn recover(
         rows: &[Row],
         replay: impl Fn(&[u8], &Bytes, &[Bytes]) -> Result<R, String>,
@@ -78,18 +83,20 @@ impl<R: Clone> Journals<R> {
         Ok(journals)
     }
 
-    /// The current record of a key, if it has a journal. The engine's row is out of date then.
+    /// Returns the current record for `key` if it has a journal, in which case the engine's row is
+    /// out of date.
     pub(super) fn get(&self, key: &[u8]) -> Option<&R> {
         self.by_key.get(key).map(|journal| &journal.record)
     }
 
-    /// The same, for a caller that takes the record in order to change it.
+    /// Returns a mutable reference to the current record for `key` if it has a journal.
     pub(super) fn get_mut(&mut self, key: &[u8]) -> Option<&mut R> {
         self.by_key.get_mut(key).map(|journal| &mut journal.record)
     }
 
-    /// Returns the row for the entry that turns the key's current record into `record`. `entry` makes it from the current record.
-    /// If the result is `None`, the caller must write a [snapshot](Self::snapshot) instead.
+    /// Returns the journal row that updates the key's current record to `record`. The `entry`
+    /// function builds the journal entry from the current record. If the result is `None`, the
+    /// caller must write a [snapshot](Self::snapshot) instead.
     pub(super) fn append(
         &mut self,
         key: &Bytes,
@@ -106,7 +113,8 @@ impl<R: Clone> Journals<R> {
         Some(Change::Put(row_key, entry))
     }
 
-    /// Returns the batch that stores a record whole. `record` is `Some` if it is of a kind that can have a journal.
+    /// Returns the batch that stores a record in full. `record` is `Some` if the record's type
+    /// supports a journal.
     pub(super) fn snapshot(
         &mut self,
         key: &Bytes,
@@ -129,8 +137,8 @@ impl<R: Clone> Journals<R> {
         batch
     }
 
-    /// Forgets the journal of a key, and returns the deletes of its entries. The newest comes first, so that a crash between two
-    /// batches leaves no gap.
+    /// Discards the journal for `key`, and returns the changes that delete its entries. The newest
+    /// entry is deleted first, so that a crash between two batches leaves no gap.
     pub(super) fn close(&mut self, key: &[u8]) -> Vec<Change> {
         let count = self.by_key.remove(key).map_or(0, |it| it.entry_count);
         let delete = |number| Change::Delete(entry_key(key, number));
@@ -144,7 +152,8 @@ fn entry_key(key: &[u8], number: u64) -> Bytes {
     parts.concat().into()
 }
 
-/// The key of the record that a row belongs to, if the row is an entry.
+/// Returns the key of the record that a row belongs to, or `None` if the row is not a journal
+/// entry.
 pub(super) fn record_key(row_key: &[u8]) -> Option<&[u8]> {
     let (_length, rest) = row_key.strip_prefix(&[ENTRY])?.split_first_chunk::<4>()?;
     let (key, _number) = rest.split_last_chunk::<8>()?;
@@ -157,7 +166,7 @@ mod tests {
 
     use super::*;
 
-    /// Records are strings, and entries are appended to them.
+    /// A test store whose records are strings and whose journal entries append to those strings.
     struct Strings {
         journals: Journals<Bytes>,
         rows: BTreeMap<Bytes, Bytes>,

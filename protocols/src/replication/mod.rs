@@ -1,20 +1,21 @@
-//! Replication: how several nodes hold the same data.
+//! Replication protocols, which keep the same data on several nodes.
 //!
 //! ```text
-//!   calls       what the clients of all protocols do alike: calls, their turns, their time-outs
-//!   log         the replicated log: the order of all changes, durable on every replica
-//!   copy        a replica's state on its way into another, which no log can bring up
-//!   journal     large texts and sets, stored as a snapshot and the changes since
+//!   calls       client logic shared by all protocols: tracking, queueing and timing out calls
+//!   log         the replicated log, which orders all changes and is durable on every replica
+//!   copy        state transfer to a replica that cannot catch up from any log
+//!   journal     large texts and sets, stored as a snapshot and the subsequent changes
 //!   notes       how a protocol declares its notes, and the notes that several protocols share
-//!   receipts    what a replica does once its writes are durable, where there is no replicated log
-//!   state       what the log's changes add up to: an engine, the position it stands at, and what each client did last
-//!   vocabulary  what their messages and notes have in common
+//!   receipts    actions deferred until writes are durable, for replicas without a replicated log
+//!   state       the result of applying the log: an engine, its position and each client's last write
+//!   vocabulary  the types shared by the protocols' messages and notes
 //!   …           one folder for each protocol
 //! ```
 //!
-//! A protocol is a [`Process`](seedbed_sim::Process) whose nodes are replicas and clients alike: where a client sends a
-//! read is part of what a protocol promises. All protocols answer the requests of [`kv`](crate::kv) and let themselves
-//! be seen by [`Inspect`](crate::inspect::Inspect).
+//! A protocol is a [`Process`](seedbed_sim::Process) whose nodes include both replicas and clients,
+//! because a protocol's guarantees depend on where clients send their reads. All protocols serve
+//! the requests defined in [`kv`](crate::kv) and expose their state through
+//! [`Inspect`](crate::inspect::Inspect).
 
 mod calls;
 pub mod chain;
@@ -41,5 +42,5 @@ mod scripts;
 #[cfg(test)]
 mod test_cluster;
 
-/// The most entries that a replica may apply before it makes its engine durable.
+/// The maximum number of entries that a replica may apply before making its engine's state durable.
 pub const CHECKPOINT_ENTRIES_MAX: u64 = 1_000_000_000;

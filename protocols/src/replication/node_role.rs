@@ -1,18 +1,19 @@
-//! The roles that a node of a protocol can have: replica, client, or a service such as an arbiter.
+//! The roles that a protocol's nodes can have, such as replica, client or a service like an
+//! arbiter.
 //!
-//! A host drives a single node type for the whole cluster. Each role implements [`NodeRole`] for the events it handles, and `nodes!`
-//! generates the node type from the list of roles.
+//! A host drives a single node type for the whole cluster. Each role implements [`NodeRole`] for
+//! the events it handles, and `nodes!` generates the node type from the list of roles.
 
 use seedbed_sim::{Context, Halt, NodeId, Outcome, Process, Reason, RequestId, SyncTicket};
 
 use crate::inspect::Inspect;
 
-/// The result of a handler: an error stops the node.
+/// The result of a handler. An error halts the node.
 pub(super) type Handled = Result<(), Halt>;
 
 /// A role that nodes of the type `N` can have.
 pub(super) trait NodeRole<N: Process>: Inspect + Sized {
-    /// Its configuration.
+    /// The role's configuration.
     type Config;
 
     /// See [`Process::boot`].
@@ -22,31 +23,34 @@ pub(super) trait NodeRole<N: Process>: Inspect + Sized {
     fn on_message(&mut self, from: NodeId, message: N::Message, cx: &mut Context<'_, N>)
     -> Handled;
 
-    /// See [`Process::on_timer`]. Roles without timers leave it out.
+    /// See [`Process::on_timer`]. Roles without timers need not implement this method.
     fn on_timer(&mut self, timer: N::Timer, _: &mut Context<'_, N>) -> Handled {
         unreachable!("no such node sets {timer:?}")
     }
 
-    /// See [`Process::on_synced`]. Roles that wait for their syncs leave it out.
+    /// See [`Process::on_synced`]. Roles that only use blocking syncs need not implement this
+    /// method.
     fn on_synced(&mut self, _: SyncTicket, _: &mut Context<'_, N>) -> Handled {
         Ok(())
     }
 
-    /// See [`Process::on_request`]. Only clients take requests; by default they fail.
+    /// See [`Process::on_request`]. Only clients accept requests, so the default implementation
+    /// rejects them.
     fn on_request(&mut self, id: RequestId, _: N::Request, cx: &mut Context<'_, N>) {
         cx.reply(id, Outcome::Fail(Reason::Refused));
     }
 }
 
-/// Generates the node type of a protocol from its roles. `Config` has a variant for each of them.
+/// Generates a protocol's node type from its roles. `Config` must have a variant for each role.
 macro_rules! nodes {
     ($($(#[$about:meta])* $part:ident,)+) => {
-        /// What a handler may do.
+        /// The context that a handler uses to interact with its host.
         pub(super) type Cx<'a> = seedbed_sim::Context<'a, Node>;
 
         pub(super) use $crate::replication::node_role::Handled;
 
-        /// A node. Boxed, because hosts move it for each handler.
+        /// A node in one of the protocol's roles. The roles are boxed because hosts move the node
+        /// for each handler call.
         #[derive(Clone)]
         pub enum Node {
             $($(#[$about])* $part(Box<$part>),)+

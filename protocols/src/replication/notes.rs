@@ -13,16 +13,18 @@
 //! ```
 //!
 //! Shared notes are variants of each protocol's own enum, because digests depend on the position of
-//! a variant. For the same reason, a new note always goes at the end. The sentences of the shared
-//! notes are in [`vocabulary`](super::vocabulary).
+//! a variant. For the same reason, a new note always goes at the end. The display text of the
+//! shared notes is defined in [`vocabulary`](super::vocabulary).
 
-/// Defines the enum with its `KINDS`, `Datum` and `Display`. The enum must have a `sentence` method.
+/// Defines the enum, together with its `KINDS` constant and its `Datum` and `Display`
+/// implementations. The enum must have a `sentence` method.
 macro_rules! notes {
     ($(#[$attribute:meta])* pub enum Note { $($variants:tt)* }) => {
         notes!(@next [$(#[$attribute])*] [] [] $($variants)*);
     };
 
-    // Moves one variant to the two lists of finished variants and their kinds.
+    // Processes one variant by appending it to the list of variants and its kind to the list of
+    // kinds.
     (
         @next $attributes:tt [$($variants:tt)*] [$($kinds:tt)*]
         $(#[doc = $doc:literal])* #[kind = $kind:literal] $variant:ident $fields:tt,
@@ -55,12 +57,12 @@ macro_rules! notes {
     (@next $attributes:tt $variants:tt $kinds:tt Retried, $($rest:tt)*) => {
         notes!(
             @next $attributes $variants $kinds
-            /// A client sent a call again.
+            /// A client retried a call.
             #[kind = "retried"]
             Retried {
                 /// The call.
                 call: $crate::replication::log::Call,
-                /// The node that it was sent to.
+                /// The node that the call was sent to.
                 to: seedbed_sim::NodeId,
             },
             $($rest)*
@@ -86,7 +88,7 @@ macro_rules! notes {
             LateAnswer {
                 /// The call.
                 call: $crate::replication::log::Call,
-                /// The node that answered.
+                /// The node that responded.
                 by: seedbed_sim::NodeId,
             },
             $($rest)*
@@ -95,7 +97,7 @@ macro_rules! notes {
     (@next $attributes:tt $variants:tt $kinds:tt DroppedTornTail, $($rest:tt)*) => {
         notes!(
             @next $attributes $variants $kinds
-            /// A replica truncated the end of its log, which a crash had torn.
+            /// A replica truncated the torn tail that a crash had left in its log.
             #[kind = "dropped-torn-tail"]
             DroppedTornTail {
                 /// The number of bytes removed.
@@ -119,10 +121,11 @@ macro_rules! notes {
     (@next $attributes:tt $variants:tt $kinds:tt Rewound, $($rest:tt)*) => {
         notes!(
             @next $attributes $variants $kinds
-            /// A replica truncated entries that are not in the log that it follows.
+            /// A replica truncated its log to remove entries that are missing from the log it
+            /// follows.
             #[kind = "rewound"]
             Rewound {
-                /// The last entry that it kept.
+                /// The last entry that the replica kept.
                 to: $crate::replication::log::LogIndex,
                 /// The number of entries removed.
                 entries: u64,

@@ -1,4 +1,4 @@
-//! What a replica does as soon as its writes are durable, such as answering.
+//! Actions, such as responses, that a replica defers until its writes are durable.
 
 use std::collections::VecDeque;
 
@@ -6,7 +6,8 @@ use seedbed_sim::{Disk, SyncTicket};
 
 use crate::storage::{Engine, EngineError, Lsn};
 
-/// Things that wait until what was written before them is durable, in their order. One sync serves all that have gathered meanwhile.
+/// A queue of actions, each waiting for the preceding writes to become durable. A single sync
+/// covers all the actions that accumulated during the previous sync.
 #[derive(Clone, Debug)]
 pub(super) struct Receipts<T> {
     waiting: VecDeque<(Lsn, T)>,
@@ -23,14 +24,15 @@ impl<T> Default for Receipts<T> {
 }
 
 impl<T> Receipts<T> {
-    /// Adds one that waits for everything up to `written`. Returns it if it can be sent now.
+    /// Queues a receipt until all writes up to `written` are durable. Returns the receipt instead
+    /// if it can be sent immediately.
     pub(super) fn add(
         &mut self,
         (written, receipt): (Lsn, T),
         engine: &mut dyn Engine,
         disk: &mut dyn Disk,
     ) -> Result<Option<T>, EngineError> {
-        // None waits without a sync.
+        // If no sync is in progress, no receipts are queued.
         if !self.is_syncing {
             self.is_syncing = engine.sync_later(disk)?.is_some();
             if !self.is_syncing {
@@ -41,7 +43,7 @@ impl<T> Receipts<T> {
         Ok(None)
     }
 
-    /// A sync is done. Returns those that can be sent now.
+    /// Handles a completed sync, and returns the receipts that can now be sent.
     pub(super) fn on_synced(
         &mut self,
         ticket: SyncTicket,
@@ -58,7 +60,7 @@ impl<T> Receipts<T> {
         Ok(receipts)
     }
 
-    /// Whether any wait.
+    /// Returns whether no receipts are waiting.
     pub(super) fn is_empty(&self) -> bool {
         self.waiting.is_empty()
     }

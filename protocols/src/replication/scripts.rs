@@ -1,6 +1,8 @@
-//! Golden scripts: commands to a cluster that is driven by hand, in blocks, each with what it has answered behind a line `---`.
+//! Golden scripts for a manually driven cluster. A script consists of blocks of commands, each
+//! followed by a `---` line and the expected output.
 //!
-//! With `UPDATE_GOLDEN` in the environment the files are written anew, with the answers as they are now.
+//! If the `UPDATE_GOLDEN` environment variable is set, the files are rewritten with the actual
+//! output.
 
 use std::path::Path;
 
@@ -8,8 +10,9 @@ use seedbed_sim::NodeId;
 
 use crate::golden::answered;
 
-/// Demands of all scripts in a protocol's folder that they come out as they say. `begin` sets a runner up for a script, and
-/// `run` gives it a command and the place where that stands, for messages. Returns how many scripts there are.
+/// Checks that every script in a protocol's folder produces its expected output, and returns the
+/// number of scripts. `begin` creates a runner for a script. `run` executes one command with that
+/// runner, and also receives the command's location for use in failure messages.
 #[allow(
     clippy::disallowed_methods,
     reason = "how a person asks a test to write its file"
@@ -41,7 +44,7 @@ pub(crate) fn come_out_as_they_say<R>(
     count
 }
 
-/// The node that a word of a script names: `n2`.
+/// Parses a node name in a script, such as `n2`.
 pub(crate) fn node(word: &str) -> NodeId {
     let number = word.strip_prefix('n').and_then(|word| word.parse().ok());
     NodeId(number.unwrap_or_else(|| panic!("{word:?} is no node")))

@@ -1,25 +1,26 @@
-//! What a client must not forget in a crash: how many lives it has had.
+//! The client's session number, which counts the client's incarnations and must survive a crash.
 
 use seedbed_sim::Disk;
 
 use crate::storage::EngineError;
 use crate::storage::frame::{FileKind, FrameLog, OnCorruption};
 
-/// The file on a client's disk: for each life a frame with its session, a little-endian u32.
+/// The name of the session file on a client's disk. The file has one frame per incarnation, which
+/// holds the session number as a little-endian u32.
 const FILE_NAME: &str = "client.log";
 
-/// What the header of a client's file says.
+/// The header fields that identify a session file.
 const FILE_KIND: FileKind = FileKind {
     magic: *b"seedclnt",
     version: 1,
     name: "a client's sessions",
 };
 
-/// Begins a new session, and returns its number: how many-th life this is, from 1.
+/// Starts a new session and returns its number, which counts the client's incarnations from 1.
 ///
-/// It is durable before the life's first call leaves. So no call of one life is ever taken for one of another: not by the
-/// leader, which would pass over a new write as a retry, and not by the client itself, which would take an old answer for
-/// a new one.
+/// The number is durable before the incarnation sends its first call, so calls from different
+/// incarnations are never confused. Otherwise the leader could skip a new write as a retry, or the
+/// client could mistake an old response for a new one.
 pub(super) fn begin_session(disk: &mut dyn Disk) -> Result<u32, EngineError> {
     let mut last = 0;
     let mut read = |_, payload: &[u8]| {

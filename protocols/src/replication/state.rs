@@ -1,38 +1,43 @@
-//! What the log's changes add up to: the applied state of one replica.
+//! The applied state of one replica, which results from applying the changes in its log.
 //!
-//! Each batch of entries changes the users' keys **and** the *position*, the last entry that is applied, in one engine
-//! write, which is whole after a crash or gone. So every entry is applied exactly once, whatever a crash cuts short:
-//! recovery asks the engine for its position and applies what the log holds after it. An engine in memory starts empty,
-//! at position zero, and gets the whole log again; so nobody tells it the position.
+//! Each batch of entries updates the users' keys **and** the *position* (the last applied entry) in
+//! one atomic engine write. Every entry is therefore applied exactly once, wherever a crash occurs:
+//! recovery reads the position from the engine and applies the log entries after it. An in-memory
+//! engine starts empty, at position zero, and replays the whole log, so the position is not written
+//! to it.
 //!
-//! With them goes the table of *sessions*: the last call of each client that changed anything, so that a retry is told from
-//! a new call, before and after a restart. It is in memory, and the engine has it as of the last *checkpoint*; what came
-//! after that is read from the log's entries, which say whose they are.
+//! The state also includes a table of *sessions*, which records each client's last call that
+//! changed the data. The table is used to distinguish retries from new calls, even across a
+//! restart. It is kept in memory and written to the engine at each *checkpoint*. Later updates are
+//! recovered from the log entries, each of which identifies its client.
 //!
 //! ```text
 //!   engine key        value                                    (numbers in values little-endian, in keys big-endian)
 //!   u · user's key    user's value
 //!   m p               position u64
 //!   m c               checkpoint u64
-//!   m e               epoch u64                              of the last elected leader with an entry that is applied
-//!   m s client u32    session u32 · call u64 · index u64       the client's last write, and where it stands in the log
+//!   m e               epoch u64                              of the last elected leader with an applied entry
+//!   m s client u32    session u32 · call u64 · index u64       the client's last write and its log index
 //!
 //!   log    1 … 1024 │ 1025 … 1400 │ 1401 … 1500
 //!                   ▲ checkpoint  ▲ position  ▲ durable        recovery: sessions from the engine, then of 1025 … 1400
 //!                                                              from the log; then 1401 … 1500 are applied
 //! ```
 //!
-//! The engine is not synced with every batch: the log is durable already. A [checkpoint](State::checkpoint) now and then
-//! writes the sessions that have changed, and begins a sync. It bounds what recovery has to read and to apply again; and
-//! it is up to a [durable checkpoint](State::kept), not a position, that a log may be cut at its front. What a log that was
-//! cut can't tell a replica any more comes to it as a [copy](super::copy) of another's state.
+//! The engine is not synced after every batch, because the log is already durable. Instead, a
+//! periodic [checkpoint](State::checkpoint) writes the changed sessions and starts a sync, which
+//! bounds how much recovery must read and reapply. The front of the log may be truncated only up to
+//! a [durable checkpoint](State::kept), not up to the position. A replica that needs truncated
+//! entries receives a [copy](super::copy) of another replica's state instead.
 //!
-//! An engine has work of its own to do besides writes: merging, checkpoints. The replica does a slice of it with each
-//! checkpoint, or more often if [its settings](Maintenance) say so, in the handler that applied the entries before: so the
-//! work keeps step with the writes that make it, and takes time that requests behind it wait for. (Real systems do it in
-//! threads beside the requests, and throttle it, so that requests feel its use of the disk and not its slices.)
+//! An engine also has background work, such as merging and checkpoints. The replica runs a slice of
+//! this work at each checkpoint, or more often if [its settings](Maintenance) require it, in the
+//! handler that applied the preceding entries. The work thus keeps pace with the writes that cause
+//! it, and delays the requests queued behind it. (Real systems run it in throttled background
+//! threads, so requests compete with it for the disk but do not wait for whole slices.)
 //!
-//! What real systems do and this does not: forget sessions that are long gone (MongoDB drops them after 30 minutes).
+//! Unlike real systems, this module never expires idle sessions (MongoDB drops them after 30
+//! minutes).
 
 mod copies;
 
@@ -51,10 +56,10 @@ use crate::storage::{
     Maintenance, Milestones, Recovery, ScanDirection, SnapshotId, open_engine,
 };
 
-/// The longest key that users may have, in bytes: one less than an engine takes.
+/// The maximum length of a user key in bytes, which is one less than the engine's limit.
 pub const USER_KEY_BYTES_MAX: usize = KEY_BYTES_MAX - 1;
 
-/// Entries that recovery applies in one engine write, at the most.
+/// The maximum number of entries that recovery applies in one engine write.
 const REPLAY_BATCH: usize = 256;
 
 const USER: u8 = b'u';
@@ -66,28 +71,29 @@ const SESSION_PREFIX: &[u8] = b"ms";
 /// The first key after all session keys.
 const AFTER_SESSIONS: &[u8] = b"mt";
 
-/// The key under which engines store a user's key. The client makes it once; messages, the log and the engines of all
-/// replicas share its bytes.
+/// Returns the key under which engines store a user key. The client builds the engine key once, and
+/// its bytes are then shared by messages, the log and every replica's engine.
 pub fn engine_key(user: &[u8]) -> Bytes {
     let mut key = Vec::with_capacity(1 + user.len());
     write_engine_key(user, &mut key);
     key.into()
 }
 
-/// The same in memory that is there already, in place of what it holds: for those who only look a key up.
+/// Overwrites `key` with the engine key for `user`. This avoids an allocation when the key is only
+/// needed for a lookup.
 pub(super) fn write_engine_key(user: &[u8], key: &mut Vec<u8>) {
     key.clear();
     key.push(USER);
     key.extend_from_slice(user);
 }
 
-/// The same the other way, for people: the user's key of a row in an engine; `None` for rows that replicas keep for
-/// themselves.
+/// Returns the user key of an engine row for display, or `None` for a row of replica metadata.
 pub fn user_key(engine_key: &[u8]) -> Option<&[u8]> {
     engine_key.strip_prefix(&[USER])
 }
 
-/// What an elected leader writes first: so that its epoch has an entry, and it learns what is acknowledged.
+/// Returns the first entry that an elected leader writes. Having an entry in its own epoch lets the
+/// leader learn which entries are acknowledged.
 pub fn reign(leader: NodeId, epoch: Epoch) -> Proposal {
     let value = Bytes::copy_from_slice(&epoch.0.to_le_bytes());
     Proposal {
@@ -102,74 +108,78 @@ pub fn reign(leader: NodeId, epoch: Epoch) -> Proposal {
     }
 }
 
-/// Whether it is what an elected leader writes first.
+/// Returns whether `change` is an elected leader's first entry.
 fn is_reign(change: &Change) -> bool {
     matches!(change, Change::Put(key, _) if key == REIGN_KEY)
 }
 
-/// What a write is, seen from what its client did before.
+/// The status of a write relative to its client's earlier writes.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Standing {
-    /// It has not been seen.
+    /// The write has not been seen before.
     New,
-    /// It is in the log already, at this place.
+    /// The write is already in the log, at this index.
     Repeated(LogIndex),
-    /// A later call of its client is in the log, so the client has given this one up: it must not take effect any more.
+    /// The log contains a later call from the same client, so the client has abandoned this write.
+    /// The write must no longer take effect.
     Stale,
 }
 
-/// A write of a client, by its call and its place in the log.
+/// A client's write, identified by its call and its log index.
 #[derive(Clone, Copy, Debug, Default)]
 struct LastWrite {
     call: Call,
     index: LogIndex,
 }
 
-/// What is known of a client.
+/// The record of a client's last writes, used to detect retries.
 #[derive(Clone, Copy, Debug, Default)]
 struct Session {
-    /// Its last write that is applied.
+    /// The client's last applied write.
     applied: LastWrite,
-    /// Its last write in the log. A leader knows it from the moment it takes the write in; it may not be durable yet, so
-    /// it must not reach the engine.
+    /// The client's last write in the log. A leader records a write here as soon as it accepts it.
+    /// The write may not be durable yet, so this field must not be stored in the engine.
     latest: LastWrite,
-    /// Whether the engine has a row for it.
+    /// Whether the engine has a row for this session.
     has_row: bool,
 }
 
 /// The applied state of one replica. See the [module](self).
 ///
-/// The disk is an argument of every call that needs it, and must be the same each time.
+/// Every method that needs the disk takes it as an argument, and must always be given the same
+/// disk.
 #[derive(Clone)]
 pub struct State {
     engine: Box<dyn Engine>,
-    /// What opening the engine found.
+    /// The recovery report produced when the engine was opened.
     recovery: Recovery,
     maintenance: Maintenance,
     applied: LogIndex,
     sessions: BTreeMap<NodeId, Session>,
-    /// The engine has the sessions as they were after this entry.
+    /// The log index of the last checkpoint. The sessions stored in the engine reflect the log up
+    /// to this index.
     checkpoint: LogIndex,
     /// The last checkpoint that is known to be durable.
     kept: LogIndex,
-    /// One that was not when somebody last looked, with the engine's position after it.
+    /// The engine LSN and log index of a checkpoint that was not yet durable when last checked.
     unsynced: Option<(Lsn, LogIndex)>,
-    /// The engine comes back empty after a crash, so nobody will ever ask it for the position.
+    /// Whether the engine restarts empty after a crash, in which case its position is never read.
     is_forgetful: bool,
-    /// The engine forgets in a crash what a copy has filled it with: that is kept beside it.
+    /// Whether a received copy is kept on disk alongside the engine, because the engine would lose
+    /// the copied data in a crash.
     lives_by_copy: bool,
-    /// The engine has a row for the epoch of an elected leader.
+    /// Whether the engine has a row for the epoch of an elected leader.
     has_reign: bool,
-    /// The last slice of background work was done after this entry.
+    /// The index of the last applied entry when background work last ran.
     maintained: LogIndex,
-    // What one call uses and leaves empty, kept for its memory.
+    // These scratch buffers are empty between calls, and are kept to reuse their allocations.
     batch: Vec<Change>,
     key: Vec<u8>,
 }
 
 impl State {
-    /// Opens the engine, and recovers its position and the sessions up to there. What the log holds after it is not
-    /// applied yet: see [`replay`](Self::replay).
+    /// Opens the engine and recovers its position and the sessions up to that position. Later log
+    /// entries are not applied until [`replay`](Self::replay) is called.
     pub fn open(
         storage: &EngineSetup,
         disk: &mut dyn Disk,
@@ -179,7 +189,7 @@ impl State {
         Self::recover(opened, storage, disk, log)
     }
 
-    /// Reads from an engine how far it is.
+    /// Builds the state from the position recorded in an opened engine.
     fn recover(
         (engine, recovery): (Box<dyn Engine>, Recovery),
         storage: &EngineSetup,
@@ -264,13 +274,13 @@ impl State {
         Ok(())
     }
 
-    /// The last entry that is applied.
+    /// Returns the index of the last applied entry.
     #[inline]
     pub fn applied(&self) -> LogIndex {
         self.applied
     }
 
-    /// What a write is, seen from what its client did before.
+    /// Returns whether a write is new, repeated or stale, given its client's earlier writes.
     pub fn standing(&self, origin: Origin) -> Standing {
         match self.sessions.get(&origin.client) {
             Some(Session { latest, .. }) if latest.call == origin.call => {
@@ -281,16 +291,17 @@ impl State {
         }
     }
 
-    /// A leader has taken a write into its log. From here on it is known, though it is applied later.
+    /// Records that a leader has appended a write to its log, so that retries are recognised even
+    /// before the write is applied.
     pub fn accept(&mut self, origin: Origin, index: LogIndex) {
         let call = origin.call;
         self.sessions.entry(origin.client).or_default().latest = LastWrite { call, index };
     }
 
-    /// Applies entries, the next ones in the log's order.
+    /// Applies the next entries of the log, in order.
     ///
     /// # Panics
-    /// When they are not the next ones.
+    /// Panics if the entries do not directly follow the last applied entry.
     pub fn apply<'a>(
         &mut self,
         disk: &mut dyn Disk,
@@ -307,7 +318,7 @@ impl State {
         self.write_applied(disk, applied)
     }
 
-    /// Writes what changes, and the position after it.
+    /// Writes the batched changes together with the new position.
     fn write_applied(&mut self, disk: &mut dyn Disk, applied: LogIndex) -> Result<(), EngineError> {
         if !self.is_forgetful {
             self.batch.push(index_row(POSITION_KEY, applied));
@@ -317,7 +328,8 @@ impl State {
         Ok(())
     }
 
-    /// Whoever takes writes in must know those that are in its log and not applied yet.
+    /// Records the writes that are in the log but not yet applied. A replica needs this information
+    /// before it accepts new writes.
     pub fn accept_unapplied(
         &mut self,
         disk: &mut dyn Disk,
@@ -329,7 +341,8 @@ impl State {
         })
     }
 
-    /// Whoever takes no more writes in knows of those only that are applied: others may be cut off its log.
+    /// Forgets unapplied writes when a replica stops accepting writes, because the unapplied writes
+    /// may later be truncated from its log.
     pub fn forget_unapplied(&mut self) {
         for session in self.sessions.values_mut() {
             session.latest = session.applied;
@@ -352,7 +365,7 @@ impl State {
         written
     }
 
-    /// Counts as applied what is not, or as not applied what is: a planted bug.
+    /// Sets the position without applying or undoing any entries. Used for a planted bug.
     pub(super) fn pretend(
         &mut self,
         disk: &mut dyn Disk,
@@ -362,10 +375,11 @@ impl State {
         self.apply(disk, std::iter::empty())
     }
 
-    /// Applies what the log holds after the position, up to `to`, which must be durable: recovery.
+    /// Applies the log entries after the position, up to `to`, during recovery. `to` must be
+    /// durable.
     ///
     /// # Panics
-    /// When it is not durable: what is applied could be lost from the log.
+    /// Panics if `to` is not durable, because applied entries could then be lost from the log.
     pub fn replay(
         &mut self,
         disk: &mut dyn Disk,
@@ -387,7 +401,8 @@ impl State {
         Ok(())
     }
 
-    /// Applies what the log holds after the position, up to `to`: from memory, or from its file.
+    /// Applies the log entries after the position, up to `to`, reading them from memory or from the
+    /// log file.
     pub fn apply_to(
         &mut self,
         disk: &mut dyn Disk,
@@ -400,7 +415,7 @@ impl State {
         }
     }
 
-    /// How far a replica has got that has this state and this log.
+    /// Returns the positions of a replica with this state and `log`.
     pub fn positions(&self, log: &ReplicatedLog) -> Positions {
         Positions {
             written: log.written().0,
@@ -410,8 +425,9 @@ impl State {
         }
     }
 
-    /// Writes the sessions that have changed, and begins to make the engine durable, if `every` entries or more were
-    /// applied since the last time; and does a slice of the engine's own work, if that is due.
+    /// Writes the changed sessions and starts syncing the engine if at least `every` entries have
+    /// been applied since the last checkpoint. Also runs a slice of the engine's background work if
+    /// one is due.
     #[inline]
     pub fn checkpoint(&mut self, disk: &mut dyn Disk, every: u64) -> Result<(), EngineError> {
         if self.applied.since(self.checkpoint) >= every {
@@ -450,27 +466,27 @@ impl State {
         Ok(())
     }
 
-    /// The engine's insides, for people.
+    /// Returns a description of the engine's internals for display.
     pub fn inspect(&self) -> Inspection {
         self.engine.inspect()
     }
 
-    /// What the engine has come to.
+    /// Returns the milestones that the engine has reached.
     pub fn milestones(&self) -> Milestones {
         self.engine.milestones()
     }
 
-    /// What opening the engine found.
+    /// Returns the recovery report produced when the engine was opened.
     pub fn recovery(&self) -> &Recovery {
         &self.recovery
     }
 
-    /// A sync is done; one that is not the engine's changes nothing.
+    /// Handles a completed sync. A sync that does not belong to the engine is ignored.
     pub fn on_synced(&mut self, ticket: SyncTicket) {
         self.engine.on_synced(ticket);
     }
 
-    /// The value of a user's key now, or as it was at a snapshot.
+    /// Returns the value of a user key, either currently or as of a snapshot.
     pub fn get(
         &mut self,
         disk: &mut dyn Disk,
@@ -483,17 +499,17 @@ impl State {
         self.engine.get(disk, &self.key, at)
     }
 
-    /// A view of the content as it is now.
+    /// Takes a snapshot of the current contents.
     pub fn snapshot(&mut self) -> SnapshotId {
         self.engine.snapshot()
     }
 
-    /// Gives a view back.
+    /// Releases a snapshot.
     pub fn release(&mut self, snapshot: SnapshotId) {
         self.engine.release(snapshot);
     }
 
-    /// A view of the content as it is now, in place of an older one.
+    /// Takes a snapshot of the current contents, first releasing `old` if it is given.
     pub fn renew_snapshot(&mut self, old: Option<SnapshotId>) -> SnapshotId {
         if let Some(old) = old {
             self.engine.release(old);
@@ -501,7 +517,7 @@ impl State {
         self.engine.snapshot()
     }
 
-    /// How many user keys there are, where the engine knows without a scan.
+    /// Returns the number of user keys, or `None` if the engine cannot count them without a scan.
     pub fn key_count(&self) -> Option<u64> {
         let rows = self.sessions.values().filter(|session| session.has_row);
         let has_position =
@@ -515,7 +531,7 @@ impl State {
             .map(|keys| keys.saturating_sub(own))
     }
 
-    /// All of the users' keys and values, in key order.
+    /// Returns all user keys and values, in key order.
     pub fn contents(&mut self, disk: &mut dyn Disk) -> Result<Vec<(Bytes, Bytes)>, EngineError> {
         let bounds = Bounds {
             from: Some(&[USER]),
@@ -569,7 +585,7 @@ mod tests {
         }
     }
 
-    /// A log and its state on a disk whose syncs take no time.
+    /// A log and its applied state, on a disk whose syncs complete instantly.
     struct Replica {
         disk: SimDisk,
         log: ReplicatedLog,
@@ -594,7 +610,7 @@ mod tests {
             })
         }
 
-        /// Takes a write in, makes it durable, and applies it.
+        /// Accepts a write, makes it durable, and applies it.
         fn write(&mut self, client: u32, number: u64) {
             let origin = origin(client, number);
             let key = engine_key(format!("k{client}").as_bytes());
@@ -620,7 +636,8 @@ mod tests {
         }
     }
 
-    /// How many tables an LSM tree with tiny memtables has made after so many writes, checkpoint or not.
+    /// Returns the number of flushes that an LSM tree with tiny memtables performs during `writes`
+    /// writes. `every_entries` sets the interval between slices of background work.
     fn flushes(every_entries: Option<u64>, writes: u64) -> u64 {
         let mut storage = EngineSetup::from(EngineKind::Lsm);
         storage.options.lsm.memtable_bytes = 128;
@@ -638,13 +655,15 @@ mod tests {
 
     #[test]
     fn background_work_is_done_with_each_checkpoint_or_as_often_as_is_asked() {
-        // A memtable is full after two or three writes; a checkpoint comes with every fourth.
+        // A memtable fills up after two or three writes, and every fourth write triggers a
+        // checkpoint.
         assert_eq!(flushes(Some(1000), 40), 0);
         let with_checkpoints = flushes(None, 39);
         let often = flushes(Some(1), 39);
         assert!(with_checkpoints > 5, "{with_checkpoints}");
         assert!(often > with_checkpoints, "{often} {with_checkpoints}");
-        // A slice that is due is done once, and the next one counts from there.
+        // A slice of background work runs once when it is due, and the next interval starts from
+        // there.
         let seldom = flushes(Some(20), 39);
         assert!(0 < seldom && seldom < with_checkpoints, "{seldom}");
     }
@@ -660,7 +679,7 @@ mod tests {
                 let mut replica = replica.restarted().unwrap();
                 assert_eq!(replica.log.durable(), LogIndex(writes));
                 if kind != EngineKind::Memory {
-                    // Each checkpoint was synced, with the position.
+                    // Each checkpoint was synced together with the position.
                     assert_eq!(replica.state.applied().0, writes / EVERY * EVERY);
                 }
                 let (disk, log) = (&mut replica.disk, &mut replica.log);
@@ -684,14 +703,16 @@ mod tests {
         }
     }
 
-    /// A write that was taken in and not made durable is gone after a crash. Were it in a checkpoint, a retry of it would
-    /// be taken for done, and acknowledged; were the write before it forgotten for it, a late copy of that would be done
-    /// again.
+    /// Checks that a checkpoint omits a write that has been accepted but is not yet durable, since
+    /// a crash loses such a write. If the checkpoint included that write, a retry would be
+    /// acknowledged as already done. If the write replaced the client's previous write in the
+    /// checkpoint, a late duplicate of the previous write would be applied again.
     #[test]
     fn a_checkpoint_knows_of_nothing_that_is_not_applied() {
         let mut replica = Replica::new(EngineKind::Log);
         replica.write(1, 1);
-        // Client 1 goes on before the checkpoint is written, and its next write is never durable.
+        // Client 1 issues another write before the checkpoint is written, and that write never
+        // becomes durable.
         for number in 2..EVERY {
             replica.write(2, number);
         }

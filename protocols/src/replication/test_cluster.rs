@@ -1,4 +1,5 @@
-//! A cluster of any protocol under the hand-driven host: replicas n0, n1 …, then clients.
+//! A test cluster that runs any protocol on the manually driven host. The replicas are n0, n1 and
+//! so on, followed by the clients.
 
 use std::collections::BTreeMap;
 
@@ -15,7 +16,7 @@ pub(super) struct TestCluster<P: Process> {
 }
 
 impl<P: Process<Request = Request, Reply = Reply> + Inspect> TestCluster<P> {
-    /// Boots all nodes, and delivers what they send.
+    /// Boots all nodes and delivers the messages that they send.
     pub(super) fn new(
         replicas: Vec<P::Config>,
         clients: Vec<P::Config>,
@@ -48,18 +49,18 @@ impl<P: Process<Request = Request, Reply = Reply> + Inspect> TestCluster<P> {
         })
     }
 
-    /// Loses what is on its way to or from a node.
+    /// Drops all in-flight messages to or from `node`.
     pub(super) fn lose_messages_of(&mut self, node: NodeId) {
         let in_flight = &mut self.host.in_flight;
         in_flight.retain(|it| it.from != node && it.to != node);
     }
 
-    /// Lets so much time pass, with everything that happens in it.
+    /// Advances time by `span`, processing all events in that interval.
     pub(super) fn pass(&mut self, span: Span) {
         self.pass_but(span, |_| false);
     }
 
-    /// The same, but loses some messages.
+    /// Advances time by `span`, dropping the messages for which `is_lost` returns true.
     pub(super) fn pass_but(&mut self, span: Span, is_lost: impl Fn(&InFlight<P>) -> bool) {
         let until = self.host.now + span;
         self.host.drain_but(&is_lost);
@@ -76,7 +77,8 @@ impl<P: Process<Request = Request, Reply = Reply> + Inspect> TestCluster<P> {
         self.host.now = self.host.now.max(until);
     }
 
-    /// Boots everything, and lets time pass until all is delivered and repaired.
+    /// Boots all nodes that are down, and advances time until all messages are delivered and all
+    /// repairs are complete.
     pub(super) fn settle(&mut self) {
         for id in self.host.ids() {
             self.host.node_mut(id).disk.disarm_crash();
@@ -87,7 +89,7 @@ impl<P: Process<Request = Request, Reply = Reply> + Inspect> TestCluster<P> {
         self.pass(Span::from_secs(10));
     }
 
-    /// What a replica stores, by key.
+    /// Returns the contents of a replica, by key.
     pub(super) fn contents(&self, id: NodeId) -> BTreeMap<Bytes, Content> {
         let mut node = self.host.node(id).clone();
         node.disk.disarm_crash();
@@ -133,7 +135,7 @@ pub(super) fn delete(key: &str) -> Operation {
     }
 }
 
-/// The plain values among these.
+/// Returns the values in `content` as strings.
 pub(super) fn texts(content: Option<&Content>) -> Vec<String> {
     let all = match content {
         None => Vec::new(),

@@ -1,5 +1,5 @@
-//! What the messages and notes of all protocols have in common: how their kinds are named, what a call takes on the wire, and the
-//! sentences on logs and calls.
+//! Definitions shared by the messages and notes of all protocols: kind names, the encoded size of a
+//! call, and the display text for log and call events.
 
 use std::fmt::Display;
 
@@ -7,11 +7,12 @@ use bytes::Bytes;
 
 use super::log::{Call, LogIndex};
 
-/// Names the kinds of a protocol's messages or notes, and says what is of each kind.
+/// Declares the kinds of a protocol's messages or notes, with the pattern that matches each kind.
 macro_rules! kinds {
     ($datum:ident: $($name:literal => $pattern:pat $(if $guard:expr)?,)*) => {
         impl $datum {
-            /// All kinds. Schedules and faults name them, so a kind never changes its name, and what is new goes to the end.
+            /// The names of all kinds. Schedules and faults refer to these names, so kinds are
+            /// never renamed and new ones are added at the end.
             pub const KINDS: &'static [&'static str] = &[$($name),*];
         }
 
@@ -26,17 +27,17 @@ macro_rules! kinds {
 }
 pub(super) use kinds;
 
-/// Bytes of a message besides what it carries: addresses, kind, checksum.
+/// The size in bytes of a message's envelope, which holds its addresses, kind and checksum.
 pub(super) const ENVELOPE_BYTES: u32 = 24;
-/// Bytes of a call on the wire.
+/// The wire size of a call, in bytes.
 pub(super) const CALL_BYTES: u32 = 12;
 
-/// Bytes of a value on the wire, where there is one. It has at most 16 MiB.
+/// Returns the wire size of a value in bytes, or 0 if there is no value. A value is at most 16 MiB.
 pub(super) fn value_bytes(value: Option<&Bytes>) -> u32 {
     value.map_or(0, |value| value.len() as u32)
 }
 
-/// `1 read`, `2 reads`.
+/// Formats a count with a singular or plural noun, such as `1 read` or `2 reads`.
 pub(super) fn amount(count: u64, what: &str) -> String {
     match count {
         1 => format!("1 {what}"),

@@ -1,5 +1,6 @@
-//! A client: one user's way to the chain. It learns who is in it, sends writes to the head and reads to whom they go, waits,
-//! asks again, and gives up.
+//! The client through which a user accesses the chain. It discovers the chain's members, sends
+//! writes to the head, and sends reads to a replica that serves them. It retries unanswered calls
+//! until they time out.
 
 use std::sync::Arc;
 
@@ -16,13 +17,14 @@ use crate::replication::calls::{Calls, OpenCall, StoredSize, answered, proposal}
 use crate::replication::log::Call;
 use crate::replication::node_role::NodeRole;
 
-/// A client. Its writes go in turn, and its reads do not wait.
+/// A client of the chain. It sends writes one at a time, and sends reads immediately.
 #[derive(Clone, Debug)]
 pub struct Client {
     config: Arc<Settings>,
-    /// The latest chain that it has heard of.
+    /// The latest chain configuration that the client has received.
     chain: Option<Arc<Chain>>,
-    /// The calls, with their messages. Those that came before it had heard of a chain have not left yet.
+    /// The client's calls and their messages. Calls made before any chain was known have not been
+    /// sent yet.
     calls: Calls<Message>,
 }
 
@@ -55,7 +57,8 @@ impl NodeRole<Node> for Client {
                 value,
                 position,
             } => (call, answered(from, value, position)),
-            // Nobody knows: the same call may have been sent before, to somebody who does it yet.
+            // The outcome is unknown, because another replica may still execute an earlier attempt
+            // at the same call.
             Message::Refused { call, reason } => (call, Outcome::Info(reason)),
             other => unreachable!("{from} sends a client {other:?}"),
         };
@@ -103,10 +106,11 @@ impl Inspect for Client {
 }
 
 impl Client {
-    /// Refuses what the store would not take.
+    /// Rejects operations that the store would not accept.
     fn check(&self, operation: &Operation) -> Result<(), Reason> {
         match operation {
-            // It holds keys, and no tables, and gives no numbers; and a replica of a chain answers at once.
+            // These operations are unsupported: the store has no tables and does not generate
+            // numbers, and chain replicas answer reads immediately.
             Operation::Execute { .. } | Operation::Create { .. } | Operation::LongGet { .. } => {
                 Err(Reason::Refused)
             }
@@ -120,7 +124,8 @@ impl Client {
         self.calls.opens(open);
     }
 
-    /// Sends a call to whom it goes now; who that was, if anybody.
+    /// Sends a call to its current target replica. Returns that replica, or `None` if there is no
+    /// target.
     fn send(&self, open: &OpenCall<Message>, cx: &mut Cx<'_>) -> Option<NodeId> {
         let to = open.at.or_else(|| self.route(open.is_write, cx))?;
         cx.send(to, open.details.clone());
@@ -137,8 +142,9 @@ impl Client {
         Some(to.node)
     }
 
-    /// Somebody says who is in the chain. If that is news, open calls may have gone to the wrong replica: they go to the right
-    /// one now, which knows a write that it has already.
+    /// Handles a received chain configuration. If the configuration is new, pending calls are
+    /// resent, because they may have gone to the wrong replica. The new target recognises any write
+    /// that it already has.
     fn hears_of(&mut self, chain: Arc<Chain>, cx: &mut Cx<'_>) {
         if let Some(known) = &self.chain
             && known.epoch >= chain.epoch
@@ -151,25 +157,26 @@ impl Client {
         }
     }
 
-    /// The replica does not do this, or not yet. The call is sent on if there is another chain, and once more after a while.
+    /// Handles a redirect from a replica that cannot serve the call, either temporarily or at all.
+    /// The call is resent immediately if the chain has changed, and again after a delay.
     fn on_redirect(&mut self, call: Call, chain: Option<Arc<Chain>>, cx: &mut Cx<'_>) {
         if let Some(chain) = chain {
             self.hears_of(chain, cx);
         }
-        // The user may want it of this replica and of no other.
+        // A call that the user directed at this specific replica cannot be sent elsewhere.
         let Some(open) = self.calls.take_if(call, |it| it.at.is_some()) else {
             return;
         };
         let reason = Reason::WrongNode;
         let outcome = match open.is_write {
-            // An earlier copy may have come when the replica was the head.
+            // An earlier copy of the write may have arrived while the replica was the head.
             true => Outcome::Info(reason),
             false => Outcome::Fail(reason),
         };
         self.end(open, outcome, cx);
     }
 
-    /// A call may have been lost on its way, or be with somebody who is not in the chain any more.
+    /// Retries a call, which may have been lost or sent to a replica that has since left the chain.
     fn on_retry(&mut self, call: Call, cx: &mut Cx<'_>) {
         let Some(open) = self.calls.get(call) else {
             return;
@@ -184,7 +191,7 @@ impl Client {
         }
     }
 
-    /// Time is up for a call, if it is still open.
+    /// Times out a call if it is still open.
     fn on_give_up(&mut self, call: Call, cx: &mut Cx<'_>) {
         if let Some(open) = self.calls.take(call) {
             cx.note(Note::GaveUp { call });
@@ -192,7 +199,7 @@ impl Client {
         }
     }
 
-    /// A call is over; the next write may have its turn.
+    /// Completes a call and starts the next queued write, if any.
     fn end(&mut self, open: OpenCall<Message>, outcome: Outcome<Reply>, cx: &mut Cx<'_>) {
         if let Some(next) = self.calls.end(open, outcome, cx) {
             self.begin(next, cx);

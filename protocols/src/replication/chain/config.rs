@@ -1,4 +1,4 @@
-//! What nodes are told at their boots.
+//! The configuration that nodes receive at boot.
 
 use std::sync::Arc;
 
@@ -7,25 +7,27 @@ use seedbed_sim::{NodeId, Span};
 use crate::replication::log::Limit;
 use crate::storage::EngineSetup;
 
-/// Who answers reads, and how fresh the answers are.
+/// The read mode, which determines which replicas serve reads and how fresh the results are.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Reads {
-    /// The tail alone: linearizable. (Chain replication as van Renesse and Schneider have it.)
+    /// Only the tail serves reads, which are linearizable. This is van Renesse and Schneider's
+    /// original design.
     #[default]
     Tail,
-    /// Any replica of the chain, drawn anew for each read, which asks the tail where a write is on its way: linearizable
-    /// too. (CRAQ.)
+    /// A randomly chosen replica serves each read, and consults the tail if a write to the key is
+    /// in flight. Reads are linearizable. This is CRAQ.
     Anywhere,
-    /// Any replica, from what it has, asking nobody: it may be out of date, and it may show writes that are not
-    /// acknowledged yet. (CRAQ's relaxed modes.)
+    /// Any replica serves reads from its own state, without consulting the tail. Results may be
+    /// stale, or may include unacknowledged writes. This corresponds to CRAQ's relaxed modes.
     Relaxed {
-        /// So many of the key's versions that are not acknowledged may be shown: 0 shows none.
+        /// The maximum number of a key's unacknowledged versions that a read may expose. With 0,
+        /// none are exposed.
         versions: u32,
     },
 }
 
 impl Reads {
-    /// Its name in files.
+    /// Returns the mode's name in scenario files.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Tail => "tail",
@@ -35,36 +37,44 @@ impl Reads {
     }
 }
 
-/// A bug that is there on purpose, for proving that checkers find it. **For tests only.**
+/// A deliberate bug, used to prove that the checkers detect it. **For tests only.**
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Planted {
     /// No bug.
     #[default]
     Nothing,
-    /// The tail acknowledges what is written there and not durable: who reads it does not find it.
+    /// The tail acknowledges entries that are written but not yet durable, so a read can miss an
+    /// acknowledged write.
     AcknowledgeBeforeDurable,
-    /// A replica does not resend to a new successor what it had sent to the old one: the chain is stuck, and replicas differ.
+    /// A replica that gets a new successor does not resend the entries that it sent to the old one.
+    /// The chain stalls and the replicas diverge.
     ForgetWhatWasSent,
-    /// A replica answers from what it knows to be acknowledged, without asking the tail: reads are stale.
+    /// A replica serves the last version that it knows to be acknowledged, without consulting the
+    /// tail, which causes stale reads.
     DirtyAsClean,
-    /// A replica answers reads without a lease: one that was taken out and does not know it is stale.
+    /// A replica serves reads without a lease, so a replica that is unaware of its removal returns
+    /// stale values.
     ServeWithoutLease,
-    /// A new tail answers reads before it has what the one before it had acknowledged.
+    /// A new tail serves reads before it has all entries that the previous tail acknowledged.
     ServeBeforeSettled,
-    /// A replica listens to whoever was in the chain before: what a deposed head takes in gets into the log.
+    /// A replica accepts messages from earlier epochs, so writes accepted by a deposed head enter
+    /// the log.
     ListenToThePast,
-    /// A new head does not look at whose writes are on their way in its log: a retry is done twice.
+    /// A new head does not record which client calls produced the pending writes in its log, so a
+    /// retried write is applied twice.
     ForgetCallsOnTheWay,
-    /// The master tells of a chain before that is durable: after a crash there are two of one epoch.
+    /// The master announces a chain configuration before making it durable, so two configurations
+    /// can have the same epoch after a crash.
     TellBeforeDurable,
-    /// The master takes a replica out while its lease may hold.
+    /// The master removes a replica whose lease may still be valid.
     TakeOutTooSoon,
-    /// The master takes a newcomer for whole at once: it may be left as the only one, and lack what was acknowledged.
+    /// The master immediately treats a newcomer as up to date, so the newcomer may become the only
+    /// member even though it lacks acknowledged entries.
     TrustNewcomers,
 }
 
-/// The settings of a whole cluster, from which each node's [`Config`] is made.
+/// The settings of a whole cluster, from which each node's [`Config`] is derived.
 ///
 /// ```
 /// use seedbed_protocols::replication::chain::{Reads, Settings};
@@ -80,35 +90,40 @@ pub enum Planted {
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// The replicas' nodes, in the order in which the first chain has them, its head first.
+    /// The replicas' nodes in the order of the initial chain, head first.
     pub replicas: Arc<[NodeId]>,
     /// The master's node.
     pub master: NodeId,
-    /// Who answers reads. Default: the tail.
+    /// The read mode. Default: reads from the tail.
     pub reads: Reads,
-    /// How often replicas report to the master, and how long a replica has nothing to send before it says so to the one
-    /// after it. Default: 50 ms.
+    /// The interval at which replicas report to the master, and at which an idle replica sends
+    /// heartbeats to its successor. Default: 50 ms.
     pub heartbeat: Span,
-    /// For how long the master must have heard nothing of a replica to take it out of the chain. Default: 500 ms.
+    /// The time without a report after which the master removes a replica from the chain. Default:
+    /// 500 ms.
     pub timeout: Span,
-    /// For how long after a report that the master has answered a replica may serve reads. It must be shorter than
-    /// `timeout`, and by more than clocks may differ in speed. Default: 400 ms.
+    /// The duration of a replica's read lease, measured from when the replica sent a report that
+    /// the master answered. The lease must be shorter than `timeout` by more than the possible
+    /// clock drift. Default: 400 ms.
     pub lease: Span,
-    /// How long a client waits for an answer. Default: 1 s.
+    /// The time that a client waits for a response. Default: 1 s.
     pub client_timeout: Span,
-    /// How long a client waits before it asks the master who is in the chain, and sends a call once more. Default: 100 ms.
+    /// The time that a client waits before it requests the current chain from the master and
+    /// resends a call. Default: 100 ms.
     pub retry_after: Span,
-    /// How much goes into one message. Default: 512 entries, 64 KiB.
+    /// The maximum size of the batch in one message. Default: 512 entries, 64 KiB.
     pub batch: Limit,
-    /// After how many applied entries a replica makes its engine durable. Default: 1,024.
+    /// The number of applied entries after which a replica makes its engine durable. Default:
+    /// 1,024.
     pub checkpoint_every: u64,
-    /// A bug on purpose. For tests only.
+    /// A deliberate bug. For tests only.
     #[doc(hidden)]
     pub planted: Planted,
 }
 
 impl Settings {
-    /// The defaults, for replicas on the first `replicas` nodes of the world, and the master on the next.
+    /// Returns the default settings, with replicas on the first `replicas` nodes of the simulation
+    /// and the master on the next node.
     pub fn new(replicas: u32) -> Self {
         Self {
             replicas: (0..replicas).map(NodeId).collect(),
@@ -128,7 +143,8 @@ impl Settings {
         }
     }
 
-    /// What a replica is told, with this engine under it, or this engine and its settings.
+    /// Returns the configuration of a replica that uses the given engine, optionally with engine
+    /// settings.
     pub fn replica(&self, storage: impl Into<EngineSetup>) -> Config {
         Config::Replica(ReplicaConfig {
             settings: Arc::new(self.clone()),
@@ -136,33 +152,33 @@ impl Settings {
         })
     }
 
-    /// What the master is told.
+    /// Returns the master's configuration.
     pub fn master(&self) -> Config {
         Config::Master(Arc::new(self.clone()))
     }
 
-    /// What a client is told.
+    /// Returns a client's configuration.
     pub fn client(&self) -> Config {
         Config::Client(Arc::new(self.clone()))
     }
 }
 
-/// What a node is told at every boot. [`Settings`] make it.
+/// The configuration that a node receives at every boot, derived from [`Settings`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Config {
-    /// It is a replica.
+    /// The node is a replica.
     Replica(ReplicaConfig),
-    /// It is the master.
+    /// The node is the master.
     Master(Arc<Settings>),
-    /// It is a client.
+    /// The node is a client.
     Client(Arc<Settings>),
 }
 
-/// What a replica is told. Its place in the chain it learns from the master.
+/// A replica's configuration. The replica learns its position in the chain from the master.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplicaConfig {
-    /// Those of the cluster.
+    /// The cluster's settings.
     pub settings: Arc<Settings>,
-    /// Its storage engine, and how that is used.
+    /// The replica's storage engine and its settings.
     pub storage: Arc<EngineSetup>,
 }

@@ -1,5 +1,5 @@
-//! What a replica has to do with the one after it: it sends what is durable here, and hears what is acknowledged. A tail does
-//! the same with one who joins from outside.
+//! A replica's interaction with its successor. The replica sends locally durable entries and
+//! receives acknowledgements. A tail treats a replica that joins from outside in the same way.
 
 use seedbed_sim::{Halt, LocalInstant, NodeId};
 
@@ -12,34 +12,37 @@ use super::upstream::HEARTBEATS_OF_SILENCE;
 use super::{Cx, Handled};
 use crate::replication::log::{Epoch, Limit, LogIndex};
 
-/// Who joins may be added to the chain when it lacks no more entries than this: the rest comes in a moment.
+/// The maximum number of entries that a joining replica may lack when it is added to the chain. It
+/// receives the rest shortly afterwards.
 const NEARLY_EVERYTHING: u64 = 256;
 
-/// What a replica knows of the one after it.
+/// The state that a replica keeps about its downstream replica.
 #[derive(Clone, Debug)]
 pub(super) struct Downstream {
     member: Member,
     link: Link,
     /// The next entry to send.
     next: LogIndex,
-    /// What comes after this and before `next` is the *sent list*: on its way, and not known to have arrived.
+    /// The last entry known to have arrived. The entries between this entry and `next` are in
+    /// flight, and form the *sent list*.
     confirmed: LogIndex,
     heard_at: LocalInstant,
-    /// Whether anything was sent to it since the last heartbeat was due.
+    /// Whether anything has been sent downstream since the last heartbeat was due.
     was_sent_something: bool,
 }
 
-/// What the other is to this replica.
+/// The relationship of the downstream replica to this replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Link {
-    /// The next one of the chain. What it has got is known by what is acknowledged.
+    /// The next replica in the chain. Its progress is inferred from acknowledgements.
     Successor,
-    /// One from outside, which says by itself what it has.
+    /// A replica outside the chain, which reports its own progress.
     Newcomer,
 }
 
 impl Replica {
-    /// Somebody says how its log ends, and wants to be sent what comes next.
+    /// Handles a join request, in which a replica reports the end of its log and requests the
+    /// entries that follow.
     pub(super) fn on_join(
         &mut self,
         member: Member,
@@ -89,7 +92,8 @@ impl Replica {
         self.ship(cx)
     }
 
-    /// What somebody who joins is to this replica; `None` where it has no business here, or has to wait for another.
+    /// Returns the relationship of a joining replica to this replica, or `None` if the joining
+    /// replica may not join here or must wait for another newcomer.
     fn link_to(&self, member: Member) -> Option<Link> {
         let chain = self.chain.as_ref()?;
         if chain.after(self.me) == Some(member) {
@@ -97,14 +101,16 @@ impl Replica {
         }
         let is_taken = |it: &Downstream| it.member.node != member.node;
         let is_free = !self.downstream.as_ref().is_some_and(is_taken);
-        // Who has not settled may lack what the other has, and knows to be acknowledged.
+        // Until this replica has settled, it may lack acknowledged entries that the newcomer
+        // already has.
         let takes_in = self.role.is_tail() && self.has_settled();
         let is_newcomer = takes_in && !chain.has_node(member.node);
         (is_newcomer && is_free).then_some(Link::Newcomer)
     }
 
-    /// A replica can't lack what the one after it has: only durable entries are sent. If it does all the same, a disk has
-    /// broken its promise; going on would let the two logs differ for ever.
+    /// Returns the error raised when the successor has an entry that this replica lacks. Only
+    /// durable entries are sent, so this can happen only if a disk has violated its durability
+    /// guarantee. Continuing would leave the two logs permanently diverged.
     fn is_behind(&self, other: NodeId, its_end: LogIndex) -> Halt {
         Halt::Corrupt(format!(
             "the successor {other} has entry {its_end}, but this log has only {} entries",
@@ -112,7 +118,7 @@ impl Replica {
         ))
     }
 
-    /// Sends what is durable, as far as the window allows.
+    /// Sends as many durable entries downstream as the window allows.
     pub(super) fn ship(&mut self, cx: &mut Cx<'_>) -> Handled {
         let (epoch, acknowledged) = (self.epoch(), self.acknowledged);
         let Some(down) = &mut self.downstream else {
@@ -142,7 +148,7 @@ impl Replica {
         Ok(())
     }
 
-    /// The one after it says what the tail has acknowledged.
+    /// Handles the successor's report of the last entry that the tail has acknowledged.
     pub(super) fn on_acknowledged(
         &mut self,
         from: NodeId,
@@ -166,7 +172,7 @@ impl Replica {
         self.ship(cx)
     }
 
-    /// Who joins from outside has so much.
+    /// Handles a newcomer's report of its last durable entry.
     pub(super) fn on_append_ok(
         &mut self,
         from: NodeId,
@@ -184,7 +190,8 @@ impl Replica {
         }
     }
 
-    /// Who has joined from outside, and has nearly everything.
+    /// Returns the newcomer that has joined this replica, provided that the newcomer has nearly
+    /// caught up.
     pub(super) fn ready(&self) -> Option<Member> {
         let down = self.downstream.as_ref()?;
         let lacks = self.log.durable().since(down.confirmed);
@@ -192,7 +199,7 @@ impl Replica {
         is_ready.then_some(down.member)
     }
 
-    /// Asks the next one of the chain to join, unless it has.
+    /// Invites the successor to join, unless it has already joined.
     pub(super) fn invite(&self, cx: &mut Cx<'_>) {
         let chain = self.chain.as_ref();
         if let Some(next) = chain.and_then(|chain| chain.after(self.me))
@@ -203,8 +210,8 @@ impl Replica {
         }
     }
 
-    /// Says something to the one after it, if nothing else was sent for a while. A newcomer that is silent is not waited for:
-    /// there may be others.
+    /// Sends a heartbeat downstream if nothing else has been sent recently. Drops an unresponsive
+    /// newcomer, because others may be waiting to join.
     pub(super) fn look_downstream(&mut self, cx: &mut Cx<'_>) {
         let silence = self
             .config

@@ -1,8 +1,10 @@
-//! What the master must not forget in a crash: the chain that it has told of.
+//! The master's durable record of the chain that it has announced.
 //!
-//! The file is framed as [`frame`](crate::storage::frame) says, with the magic `seedchai` and version 1. A frame has an epoch
-//! (u64, little-endian, as all numbers here), the epoch in which a newcomer was added that may lack something (u64, zero for none), and
-//! then for each member, the head first, its node (u32) and its disk (u64). The last frame holds.
+//! The file uses the format described in [`frame`](crate::storage::frame), with the magic string
+//! `seedchai` and version 1. All numbers are little-endian. A frame starts with the chain's epoch
+//! (u64). Next comes the epoch in which a newcomer that may still lack entries was added (u64, or
+//! zero if there is no such newcomer). Each member's node (u32) and disk (u64) follow, head first.
+//! The last frame is the current one.
 
 use std::sync::Arc;
 
@@ -23,23 +25,24 @@ const FILE_KIND: FileKind = FileKind {
 
 const MEMBER_BYTES: usize = 4 + 8;
 
-/// The latest chain, as the file has it.
+/// The ledger file and the latest chain stored in it.
 #[derive(Clone, Debug)]
 pub(super) struct Ledger {
     file: FrameLog,
     entry: Option<LedgerEntry>,
 }
 
-/// What the file says.
+/// The contents of one frame of the ledger file.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct LedgerEntry {
     pub(super) chain: Arc<Chain>,
-    /// Since this epoch the tail is a newcomer that may lack what was acknowledged before.
+    /// The epoch in which the tail was added, if the tail is a newcomer that may still lack earlier
+    /// acknowledged entries.
     pub(super) newcomer_since: Option<Epoch>,
 }
 
 impl Ledger {
-    /// Opens the file, or makes it.
+    /// Opens the file, creating it if necessary.
     pub(super) fn open(disk: &mut dyn Disk) -> Result<Self, Halt> {
         let mut entry = None;
         let mut read = |_, payload: &[u8]| {
@@ -52,17 +55,17 @@ impl Ledger {
         Ok(Self { file, entry })
     }
 
-    /// The latest; `None` before the first.
+    /// Returns the latest entry, or `None` if none has been written.
     pub(super) fn entry(&self) -> Option<&LedgerEntry> {
         self.entry.as_ref()
     }
 
-    /// The latest chain.
+    /// Returns the latest chain.
     pub(super) fn chain(&self) -> Option<&Arc<Chain>> {
         self.entry.as_ref().map(|entry| &entry.chain)
     }
 
-    /// Writes another. It is durable when this returns.
+    /// Appends an entry. The entry is durable when this function returns.
     pub(super) fn write(
         &mut self,
         disk: &mut dyn Disk,
@@ -74,7 +77,7 @@ impl Ledger {
         Ok(())
     }
 
-    /// With a planted bug: takes it for written.
+    /// Records an entry in memory without writing it. Used for a planted bug.
     pub(super) fn pretend(&mut self, entry: LedgerEntry) {
         self.entry = Some(entry);
     }

@@ -1,7 +1,9 @@
-//! What a replica must know of itself after a crash: which disk it is on, and how many lives it has had there.
+//! A replica's durable identity, which consists of its disk's identifier and its incarnation number
+//! on that disk.
 //!
-//! The file is framed as [`frame`](crate::storage::frame) says, with the magic `seedlife` and version 1. Each life has a frame
-//! with the number of the disk (u64, little-endian), which is the same in all, and its own (u32), from 1.
+//! The file uses the format described in [`frame`](crate::storage::frame), with the magic
+//! `seedlife` and version 1. Each incarnation has one frame, which holds the disk's identifier
+//! (u64, little-endian, the same in every frame) and the incarnation number (u32, starting at 1).
 
 use seedbed_sim::Halt;
 
@@ -17,7 +19,7 @@ const FILE_KIND: FileKind = FileKind {
     name: "a replica's lives",
 };
 
-/// One life of a replica.
+/// One incarnation of a replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Life {
     pub(super) disk: DiskId,
@@ -25,7 +27,7 @@ pub(super) struct Life {
 }
 
 impl Life {
-    /// Begins the next life. It is durable before anybody hears of it.
+    /// Starts the next incarnation and makes it durable before any other node learns of it.
     pub(super) fn begin(cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let drawn = DiskId(cx.random().next_u64());
         let disk = cx.disk();

@@ -1,4 +1,4 @@
-//! The master: decides who is in the chain. No write and no read passes it.
+//! The master, which decides the chain's membership. Reads and writes do not pass through it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -15,22 +15,25 @@ use crate::inspect::{Inspect, Status};
 use crate::replication::log::Epoch;
 use crate::replication::node_role::NodeRole;
 
-/// Who was heard of within so many heartbeats is surely there.
+/// The number of heartbeat intervals within which a replica must have reported to count as
+/// definitely reachable.
 const HEARTBEATS_OF_PRESENCE: u64 = 3;
 
-/// Clients that may wait for the first chain, at the most; others ask again.
+/// The maximum number of clients that can wait for the initial chain. Any others must retry.
 const ASKED_MAX: usize = 1024;
 
-/// The master.
+/// The node that decides the chain's membership.
 #[derive(Clone, Debug)]
 pub struct Master {
     config: Arc<Settings>,
     ledger: Ledger,
-    /// The latest report of each replica, and when it came. (A node with a new disk is another replica.)
+    /// The latest report from each replica, with its arrival time. A node with a new disk counts as
+    /// a different replica.
     heard: BTreeMap<Member, (Report, LocalInstant)>,
-    /// Leases that an earlier life has given may hold for a while after this.
+    /// The time of the last boot. Leases granted by an earlier incarnation may remain valid for a
+    /// while after this time.
     booted_at: LocalInstant,
-    /// Who has asked for the chain before there was one.
+    /// The clients that requested the chain before one existed.
     asked: BTreeSet<NodeId>,
 }
 
@@ -66,7 +69,7 @@ impl NodeRole<Node> for Master {
         }
     }
 
-    /// It is time to look who is silent.
+    /// Checks for unresponsive replicas.
     fn on_timer(&mut self, _: Timer, cx: &mut Cx<'_>) -> Handled {
         self.on_look(cx)
     }
@@ -97,14 +100,14 @@ impl Master {
         Ok(())
     }
 
-    /// For how long it has heard nothing of a replica.
+    /// Returns the time since the last report from `member`.
     fn silence(&self, member: Member, cx: &Cx<'_>) -> Span {
         let heard = self.heard.get(&member);
         let at = heard.map_or(self.booted_at, |(_, at)| *at);
         cx.clock().since(at)
     }
 
-    /// Whether a replica has some of the master's patience left.
+    /// Returns whether `member` has reported within the timeout.
     fn is_heard(&self, member: Member, cx: &Cx<'_>) -> bool {
         let patience = match self.config.planted {
             Planted::TakeOutTooSoon => self.config.heartbeat.saturating_mul(2),
@@ -113,8 +116,9 @@ impl Master {
         self.silence(member, cx) < patience
     }
 
-    /// Makes the first chain, once all replicas have reported. After a while those will do that have: the others come later,
-    /// as if they had been replaced.
+    /// Creates the initial chain once all replicas have reported. After the timeout, the master
+    /// proceeds with the replicas that have reported so far. The others join later, in the same way
+    /// as replacements.
     fn found(&mut self, cx: &mut Cx<'_>) -> Handled {
         let of = |node: &NodeId| {
             let mut members = self.heard.keys().copied();
@@ -140,7 +144,8 @@ impl Master {
         Ok(())
     }
 
-    /// Another chain: it is durable before anybody hears of it, so that no epoch is ever used for two.
+    /// Switches to a new chain. The chain is made durable before it is announced, so that no epoch
+    /// is ever used for two chains.
     fn change(&mut self, chain: Chain, newcomer_since: Option<Epoch>, cx: &mut Cx<'_>) -> Handled {
         let chain = Arc::new(chain);
         let entry = LedgerEntry {
@@ -152,14 +157,16 @@ impl Master {
         } else {
             self.ledger.write(cx.disk(), entry)?;
         }
-        // Each is answered once more: who has restarted can tell from that whether a chain is past.
+        // Answer each replica's last report again, so that a restarted replica can detect an
+        // outdated chain.
         for (member, (report, _)) in &self.heard {
             answer(member.node, report, &chain, cx);
         }
         Ok(())
     }
 
-    /// A newcomer has everything now that was acknowledged before it came.
+    /// Marks the newcomer as up to date if it reports that it has every entry that was acknowledged
+    /// before it was added.
     fn trust_newcomer(&mut self, report: Report, cx: &mut Cx<'_>) -> Handled {
         let entry = self.ledger.entry().expect("there is a chain");
         if let Some(since) = entry.newcomer_since
@@ -175,8 +182,9 @@ impl Master {
         Ok(())
     }
 
-    /// Puts behind the tail whom the tail reports to have nearly everything. One at a time, and only while everybody has
-    /// settled in the chain as it is: so there is never more than one newcomer, and it comes last.
+    /// Appends the replica that the tail reports as nearly caught up. Replicas are added one at a
+    /// time, and only when all members have settled in the current chain. There is therefore at
+    /// most one newcomer, and it is always last.
     fn add(&mut self, report: Report, cx: &mut Cx<'_>) -> Handled {
         let entry = self.ledger.entry().expect("there is a chain");
         let chain = &entry.chain;
@@ -203,10 +211,11 @@ impl Master {
         self.change(next, since, cx)
     }
 
-    /// Takes out who has been silent for too long. Their leases are over by now.
+    /// Removes replicas that have been silent for too long. Their leases have expired by then.
     ///
-    /// It must hear the others at the same time. If it does not it may be cut off itself, and would take out one after the
-    /// other, until the last it has heard of is the whole chain.
+    /// The master removes a replica only while it is receiving reports from all other members.
+    /// Without this rule, a master that is itself partitioned would remove replicas one by one,
+    /// until only the last one to report remained.
     fn on_look(&mut self, cx: &mut Cx<'_>) -> Handled {
         cx.set_timer(self.config.heartbeat, Timer::Look);
         let Some(entry) = self.ledger.entry() else {
@@ -237,8 +246,9 @@ impl Master {
         self.change(next, newcomer_since, cx)
     }
 
-    /// Whether these have everything that was ever acknowledged. Nobody does not, and neither does a newcomer alone: then the
-    /// others are waited for, however long it takes.
+    /// Returns whether `members` have every entry that was ever acknowledged. This is false for an
+    /// empty set and for a lone newcomer. In those cases, the master waits indefinitely for the
+    /// other replicas.
     fn may_be_left(&self, members: &[Member]) -> bool {
         let entry = self.ledger.entry().expect("there is a chain");
         let is_newcomer = |it: &Member| entry.newcomer_since.is_some() && *it == entry.chain.tail();
@@ -246,13 +256,13 @@ impl Master {
     }
 }
 
-/// Tells a client.
+/// Sends the chain to a client.
 fn tell(client: NodeId, chain: &Arc<Chain>, cx: &mut Cx<'_>) {
     let (chain, answers) = (Arc::clone(chain), None);
     cx.send(client, Message::Chain { chain, answers });
 }
 
-/// Tells a replica, and gives it a lease with that, if it is in the chain.
+/// Sends the chain to a replica, which also grants the replica a lease if it is a member.
 fn answer(replica: NodeId, report: &Report, chain: &Arc<Chain>, cx: &mut Cx<'_>) {
     let (chain, answers) = (Arc::clone(chain), Some(report.beat));
     cx.send(replica, Message::Chain { chain, answers });

@@ -1,4 +1,4 @@
-//! Who is in the chain, and in which order.
+//! The members of the chain and their order.
 
 use std::fmt;
 
@@ -6,51 +6,52 @@ use seedbed_sim::NodeId;
 
 use crate::replication::log::Epoch;
 
-/// A replica's disk, by a number that is drawn when it is used first: a node that comes back with another disk has nothing
-/// that the chain counts on, whatever it is called.
+/// A random identifier that a replica's disk receives on first use. A node that returns with a
+/// different disk has none of the chain's data, even though its name is unchanged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct DiskId(pub u64);
 
-/// A replica, as a chain counts on it.
+/// The identity of a replica as a member of a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Member {
-    /// Its node.
+    /// The replica's node.
     pub node: NodeId,
-    /// Its disk.
+    /// The replica's disk.
     pub disk: DiskId,
 }
 
-/// One configuration of the chain. The master makes it, and it never changes: another has another epoch.
+/// An immutable configuration of the chain, created by the master. Each configuration has its own
+/// epoch.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Chain {
-    /// Its number. What is said in an earlier one is past.
+    /// The configuration's number. Messages from earlier epochs are stale.
     pub epoch: Epoch,
-    /// The replicas from the head to the tail; never none.
+    /// The replicas, from head to tail. The list is never empty.
     pub members: Vec<Member>,
 }
 
-/// The part that a replica plays in a chain.
+/// A replica's role in a chain.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Role {
-    /// It is not in the chain, or knows of none.
+    /// The replica is not in the chain, or does not know of any chain.
     Outside,
-    /// It is the whole chain.
+    /// The replica is the only member of the chain.
     Alone,
-    /// It takes the writes.
+    /// The replica is first in the chain and accepts writes.
     Head,
-    /// It stands between two others.
+    /// The replica is between the head and the tail.
     Middle,
-    /// It acknowledges the writes.
+    /// The replica is last in the chain and acknowledges writes.
     Tail,
 }
 
 impl Role {
-    /// Whether it takes writes.
+    /// Returns whether this role accepts writes.
     pub fn is_head(self) -> bool {
         matches!(self, Self::Head | Self::Alone)
     }
 
-    /// Whether it acknowledges them.
+    /// Returns whether this role acknowledges writes.
     pub fn is_tail(self) -> bool {
         matches!(self, Self::Tail | Self::Alone)
     }
@@ -69,12 +70,12 @@ impl fmt::Display for Role {
 }
 
 impl Chain {
-    /// The replica that takes the writes.
+    /// Returns the replica that accepts writes.
     pub fn head(&self) -> Member {
         self.members[0]
     }
 
-    /// The replica that acknowledges them.
+    /// Returns the replica that acknowledges writes.
     pub fn tail(&self) -> Member {
         self.members[self.members.len() - 1]
     }
@@ -83,7 +84,7 @@ impl Chain {
         self.members.iter().position(|it| *it == member)
     }
 
-    /// The place of a replica.
+    /// Returns the role of `member` in this chain.
     pub fn role_of(&self, member: Member) -> Role {
         match self.index_of(member) {
             None => Role::Outside,
@@ -94,12 +95,13 @@ impl Chain {
         }
     }
 
-    /// Whether a node is in it, with whatever disk.
+    /// Returns whether `node` is in the chain, regardless of its disk.
     pub fn has_node(&self, node: NodeId) -> bool {
         self.members.iter().any(|it| it.node == node)
     }
 
-    /// Whom a replica gets entries from: the one before it; for one that is not in the chain, its tail. The head has none.
+    /// Returns the replica from which `member` receives entries. This is its predecessor, or the
+    /// tail if `member` is outside the chain. Returns `None` for the head.
     pub fn before(&self, member: Member) -> Option<Member> {
         match self.index_of(member) {
             None => Some(self.tail()),
@@ -107,13 +109,13 @@ impl Chain {
         }
     }
 
-    /// The one after a replica of the chain; the tail has none.
+    /// Returns the successor of `member`, or `None` if it is the tail or outside the chain.
     pub fn after(&self, member: Member) -> Option<Member> {
         let index = self.index_of(member)?;
         self.members.get(index + 1).copied()
     }
 
-    /// The next chain, with these members.
+    /// Returns a chain with the next epoch and the given members.
     #[must_use]
     pub fn next(&self, members: Vec<Member>) -> Self {
         assert!(!members.is_empty(), "a chain of nobody");
@@ -123,9 +125,9 @@ impl Chain {
         }
     }
 
-    /// Bytes it takes in a message.
+    /// Returns the size of the chain in a message, in bytes.
     pub(super) fn size_bytes(&self) -> u32 {
-        // A chain has as many members as a cluster has replicas at the most.
+        // The cast is safe because a chain has no more members than the cluster has replicas.
         8 + 12 * self.members.len() as u32
     }
 }

@@ -1,4 +1,4 @@
-//! What travels between nodes, and what a node tells itself later.
+//! The messages that nodes exchange and the timers that they set.
 
 use std::sync::Arc;
 
@@ -10,175 +10,186 @@ use crate::replication::log::{Call, Entries, Epoch, LogIndex, Origin, Proposal};
 use crate::replication::vocabulary::{CALL_BYTES, ENVELOPE_BYTES, kinds, value_bytes};
 use crate::storage::Change;
 
-/// A message.
+/// A message of the chain replication protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// Client to head: do this.
+    /// A client's write request to the head.
     Write(Arc<Proposal>),
-    /// Client to replica: what is the value of this user's key?
+    /// A client's request to a replica for the value of a user key.
     Read {
-        /// Which call of the client.
+        /// The client's call.
         call: Call,
-        /// The key.
+        /// The key to read.
         key: Bytes,
     },
-    /// Tail to client: it is done. (The head says so of what it knows to be done.)
+    /// The tail's confirmation of a write to a client. The head also sends this for a write that it
+    /// knows to be complete.
     WriteOk {
-        /// Which call.
+        /// The call being answered.
         call: Call,
-        /// Its place in the log.
+        /// The write's index in the log.
         index: LogIndex,
     },
-    /// Replica to client: this is the value.
+    /// A replica's response to a client's read.
     ReadOk {
-        /// Which call.
+        /// The call being answered.
         call: Call,
-        /// The value; `None` where the key is absent.
+        /// The value, or `None` if the key is absent.
         value: Option<Bytes>,
-        /// How far the log goes that it is read from.
+        /// The log position at which the value was read.
         position: LogIndex,
     },
-    /// Head to client: it can't be done now.
+    /// The head's response to a client whose write cannot be accepted at the moment.
     Refused {
-        /// Which call.
+        /// The call being refused.
         call: Call,
-        /// Why.
+        /// The reason for the refusal.
         reason: Reason,
     },
-    /// Replica to client: not here, or not yet.
+    /// A replica's response to a call that it cannot serve, either temporarily or at all.
     Redirect {
-        /// Which call.
+        /// The call being answered.
         call: Call,
-        /// The chain, as far as the replica knows.
+        /// The latest chain that the replica knows.
         chain: Option<Arc<Chain>>,
     },
-    /// Client to master: who is in the chain?
+    /// A client's request to the master for the current chain.
     AskChain,
-    /// Master to all: this is the chain.
+    /// The master's announcement of the current chain to a client or a replica.
     Chain {
-        /// The chain.
+        /// The current chain.
         chain: Arc<Chain>,
-        /// To a replica: its latest report. If it is in the chain, this is a lease, too.
+        /// Identifies the receiving replica's latest report. It is `None` if the receiver is a
+        /// client. If the replica is in the chain, the response also grants it a lease.
         answers: Option<Beat>,
     },
-    /// Replica to master: I am here.
+    /// A replica's liveness report to the master.
     Report(Report),
-    /// Replica to the one before it, or to the tail of a chain that it is not in: my log ends with this entry; what comes next?
+    /// A replica's request for the entries after the end of its log. It is sent to the predecessor,
+    /// or to the tail if the replica is outside the chain.
     Join {
         /// The chain's epoch.
         epoch: Epoch,
-        /// Who it is.
+        /// The joining replica.
         member: Member,
-        /// The last entry written here.
+        /// The last entry written to the sender's log.
         have: LogIndex,
-        /// Its epoch.
+        /// The epoch of the sender's last entry.
         have_epoch: Epoch,
     },
-    /// Replica to the one after it: I know of none from you; join me.
+    /// An invitation from a replica to its successor to join. The replica sends this if it has no
+    /// record that the successor has joined.
     Invite {
         /// The chain's epoch.
         epoch: Epoch,
     },
-    /// Replica to who joins it: your log is a beginning of mine.
+    /// A replica's confirmation that the joining replica's log is a prefix of its own.
     Joined {
         /// The chain's epoch.
         epoch: Epoch,
-        /// How far mine is durable.
+        /// The last durable entry in the sender's log.
         end: LogIndex,
-        /// How far it is acknowledged.
+        /// The last entry that the sender knows to be acknowledged.
         acknowledged: LogIndex,
     },
-    /// Tail to who joins it from outside: your log goes wrong. Cut it off after what both have of an epoch, and join again.
+    /// The tail's response to a newcomer whose log has diverged. The newcomer must truncate its log
+    /// after the last entry of an epoch that both logs share, and join again.
     Rewind {
         /// The chain's epoch.
         epoch: Epoch,
-        /// The end of its log, as it has said: if it is another by now, this is late.
+        /// The end of the newcomer's log, as reported in its join request. If the end has changed
+        /// since, this message is stale.
         have: LogIndex,
-        /// The epoch of that entry.
+        /// The epoch of the entry `have`.
         have_epoch: Epoch,
         /// The last entry of the epoch `of` in the tail's log.
         end: LogIndex,
-        /// The last epoch up to `have_epoch` that the tail's log has.
+        /// The latest epoch in the tail's log that does not exceed `have_epoch`.
         of: Epoch,
     },
-    /// Replica to the one after it: the next entries. They are durable here.
+    /// The next entries, sent by a replica to its successor. They are durable at the sender.
     Append {
         /// The chain's epoch.
         epoch: Epoch,
-        /// The entries.
+        /// The entries to append.
         entries: Entries,
-        /// How far the log is acknowledged, as far as the sender knows.
+        /// The last entry that the sender knows to be acknowledged.
         acknowledged: LogIndex,
     },
-    /// Replica to the one after it: I am here, and nothing else was to be said for a while.
+    /// A heartbeat that a replica sends to its successor when it has had nothing else to send for a
+    /// while.
     Heartbeat {
         /// The chain's epoch.
         epoch: Epoch,
-        /// What it takes the other to have been sent.
+        /// The last entry that the sender believes it has sent to the receiver.
         shipped: LogIndex,
-        /// How far the log is acknowledged, as far as the sender knows.
+        /// The last entry that the sender knows to be acknowledged.
         acknowledged: LogIndex,
     },
-    /// Replica to the one before it: the tail has acknowledged everything up to here.
+    /// A replica's notice to its predecessor that the tail has acknowledged all entries up to
+    /// `index`.
     Acknowledged {
         /// The chain's epoch.
         epoch: Epoch,
-        /// The last such entry.
+        /// The last acknowledged entry.
         index: LogIndex,
     },
-    /// Who joins from outside to the tail: my log is durable to here.
+    /// A newcomer's report that tells the tail how much of the newcomer's log is durable.
     AppendOk {
         /// The chain's epoch.
         epoch: Epoch,
         /// The last durable entry.
         durable: LogIndex,
     },
-    /// Replica to tail: a key that I am asked for is being written; how far have you acknowledged?
+    /// A replica's request for the tail's last acknowledged entry, sent when a key being read has a
+    /// write in flight.
     AskTail {
         /// The chain's epoch.
         epoch: Epoch,
-        /// Who asks for the key.
+        /// The client and call that requested the key.
         origin: Origin,
-        /// The key.
+        /// The key being read.
         key: Bytes,
     },
-    /// Tail to replica: so far.
+    /// The tail's response to `AskTail`.
     TailIsAt {
         /// The chain's epoch.
         epoch: Epoch,
-        /// Who asked for the key.
+        /// The client and call that requested the key.
         origin: Origin,
-        /// The key.
+        /// The key being read.
         key: Bytes,
-        /// The last entry that is acknowledged.
+        /// The last acknowledged entry.
         acknowledged: LogIndex,
     },
 }
 
-/// When a replica has reported, in its own words: it alone must understand them.
+/// The time at which a replica sent a report. The value is meaningful only to that replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Beat {
-    /// In which of its lives.
+    /// The replica's incarnation number.
     pub life: u32,
-    /// When, by its clock.
+    /// The time on the replica's clock.
     pub at: LocalInstant,
 }
 
-/// What a replica tells the master now and then.
+/// A replica's periodic report to the master.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Report {
-    /// Who it is.
+    /// The reporting replica.
     pub member: Member,
-    /// When this is.
+    /// The time at which the report was sent.
     pub beat: Beat,
-    /// The latest chain in which it has everything that was acknowledged in earlier ones; zero where it does not know.
+    /// The latest epoch in which the replica has settled, meaning that it has every entry
+    /// acknowledged in earlier epochs. Zero if unknown.
     pub settled: Epoch,
-    /// Of a tail: who has joined it, and has nearly everything.
+    /// The newcomer that has joined this replica and nearly caught up. Only a tail reports one.
     pub ready: Option<Member>,
 }
 
 impl Message {
-    /// The chain in which a replica says this to another; `None` for what is said by or to others.
+    /// Returns the epoch of a message between replicas, or `None` for a message to or from a client
+    /// or the master.
     pub(super) fn epoch(&self) -> Option<Epoch> {
         match self {
             Self::Join { epoch, .. }
@@ -221,7 +232,8 @@ kinds! {
 }
 
 impl Payload for Message {
-    /// What a plain binary encoding would take. Values are at most 16 MiB and batches are bounded, so it fits.
+    /// Returns the size of the message in a plain binary encoding. The size fits in a `u32`,
+    /// because values are at most 16 MiB and batches are bounded.
     fn size_bytes(&self) -> u32 {
         ENVELOPE_BYTES
             + match self {
@@ -248,16 +260,16 @@ impl Payload for Message {
     }
 }
 
-/// What a node tells itself later.
+/// A timer that a node sets for itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Replica: it is time to report, and to say something to the one after it.
+    /// A replica is due to report to the master and send a heartbeat to its successor.
     Beat,
-    /// Master: it is time to look who is silent.
+    /// The master is due to check for unresponsive replicas.
     Look,
-    /// Client: the call has taken too long.
+    /// A client's call has timed out.
     GiveUp(Call),
-    /// Client: the call may have been lost, or have gone to the wrong replica.
+    /// A client is due to retry a call, which may have been lost or sent to the wrong replica.
     Retry(Call),
 }
 

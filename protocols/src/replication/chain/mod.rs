@@ -1,10 +1,11 @@
 //! Chain replication.
 //!
-//! The replicas stand in a row. Writes enter at the **head** and go from one to the next; what the **tail** has, all have, so
-//! the tail acknowledges them, and answers the reads (van Renesse and Schneider, "Chain Replication for Supporting High
-//! Throughput and Availability", OSDI 2004). There is no quorum and no vote: a write that is acknowledged is on every
-//! replica of the chain, and a read needs one. Azure Storage keeps its streams on replicas like these, HDFS writes its
-//! blocks through such a pipeline, and Meta's Delta is a chain of its own.
+//! The replicas form a chain. Writes enter at the **head** and pass from each replica to the next.
+//! Every replica has whatever the **tail** has, so the tail acknowledges writes and serves reads
+//! (van Renesse and Schneider, "Chain Replication for Supporting High Throughput and Availability",
+//! OSDI 2004). There are no quorums or votes: an acknowledged write is on every replica of the
+//! chain, and a read needs only one replica. Azure Storage replicates its streams this way, HDFS
+//! writes its blocks through a similar pipeline, and Meta's Delta also uses a chain.
 //!
 //! ```text
 //!   client          head              middle             tail
@@ -21,84 +22,106 @@
 //!     │◄─────────────┼────────────────── get-ok ───────────┤
 //! ```
 //!
-//! What it costs shows in the picture: a write takes as long as *all* hops and *all* syncs, one after the other, and a replica
-//! that is slow or gone stops all writes until it is taken out. What it gives: each replica sends each write once, whatever
-//! their number, where a leader sends it to every follower; and whoever is left has everything.
+//! The diagram shows the cost. A write's latency is the sum of *all* hops and *all* syncs, and a
+//! slow or failed replica blocks all writes until it is removed. In return, each replica sends each
+//! write only once, however many replicas there are, whereas a leader sends it to every follower.
+//! In addition, any surviving replica has all the data.
 //!
-//! # Who is who
+//! # Modules
 //!
-//! - [`master`]: takes out who is silent, adds who has caught up. It is outside: a chain can't decide by itself who is in it.
-//! - [`replica`]: its place in the chain, what it makes of what is durable and acknowledged.
-//! - [`upstream`] and [`downstream`]: what it has to do with the one before it and the one after it.
-//! - [`reads`]: who answers a read, and from which version.
-//! - [`client`]: learns who is in the chain, asks, and asks again.
+//! - [`master`]: removes unresponsive replicas and adds replicas that have caught up. It is outside
+//!   the chain, because a chain cannot decide its own membership.
+//! - [`replica`]: a replica's role in the chain, and its handling of durable and acknowledged
+//!   entries.
+//! - [`upstream`] and [`downstream`]: a replica's interaction with its predecessor and its
+//!   successor.
+//! - [`reads`]: which replica serves a read, and from which version.
+//! - [`client`]: discovers the chain's members, sends requests and retries them.
 //!
 //! # Epochs
 //!
-//! Each configuration of the chain has a number, its **epoch**. The master makes it durable before it tells anybody.
-//! Replicas listen to each other only within an epoch. When another begins, each replica *joins* the one before it anew: it says how its
-//! log ends, and is sent what comes next.
+//! Each configuration of the chain has a number, its **epoch**. The master makes a configuration
+//! durable before announcing it. Replicas accept each other's messages only within the same epoch.
+//! When a new epoch begins, each replica *joins* its predecessor again: it reports the end of its
+//! log and receives the entries that follow.
 //!
 //! ```text
-//!   the head is gone      the next one is the head. It has all that any other has.
-//!   a middle one is gone  the one before it is joined by the one after it, and resends what that lacks: the sent list is what its
-//!                         log has and that one's has not.
-//!   the tail is gone      the one before it is the tail. All that it has is on all that are left: it acknowledges it.
-//!   one comes back        it joins the tail from outside: cuts off what the chain does not have, is sent what it lacks while
-//!                         writes go on, and is put behind the tail when it has nearly everything.
+//!   the head fails          its successor becomes the head. It has every entry that any other replica has.
+//!   a middle replica fails  its successor joins its predecessor, which resends the missing entries. These form
+//!                           the sent list: the entries in the predecessor's log but not in the successor's.
+//!   the tail fails          its predecessor becomes the tail. All remaining replicas have its entries, so it
+//!                           acknowledges them.
+//!   a replica returns       it joins the tail from outside, truncates entries that the chain lacks, catches up
+//!                           while writes continue, and is appended after the tail once nearly up to date.
 //! ```
 //!
 //! # Invariants
 //!
-//! 1. The log of each replica is a beginning of the log of the one before it. Only what is durable is sent on. (A choice: HDFS sends
-//!    a block on before it is on disk, and syncs only if its writer asks for it. That is quicker by a sync for each replica,
-//!    and a power cut that takes all of them takes what was acknowledged.)
-//! 2. An entry is acknowledged when it is durable at the tail: then it is durable on all. Replicas apply only what is
-//!    acknowledged, so nobody ever has to take back what a reader saw.
-//! 3. In each new epoch a replica serves reads only when it has *settled*: it has everything that the one before it had when it
-//!    was joined. For that one may have sent it to another tail, which has acknowledged it.
-//! 4. A chain is never left to replicas that may lack something acknowledged: not to nobody, and not to a newcomer that has not
-//!    settled. Then the others are waited for.
-//! 5. A call takes effect once, however often it is sent, and whoever is the head: it knows the calls in its log.
-//! 6. A replica is known by its disk. Who comes back with an empty one is a stranger, and begins at the end.
+//! 1. Each replica's log is a prefix of its predecessor's log. Only durable entries are forwarded.
+//!    (This is a design choice. HDFS forwards a block before it is on disk, and syncs only if the
+//!    writer requests it. That saves one sync per replica, but a power cut on all replicas loses
+//!    acknowledged data.)
+//! 2. An entry is acknowledged once it is durable at the tail, and therefore on all replicas.
+//!    Replicas apply only acknowledged entries, so nothing that a reader has seen is ever rolled
+//!    back.
+//! 3. In each new epoch, a replica serves reads only after it has *settled*, meaning that it has
+//!    every entry that its predecessor had when it joined. The predecessor may have sent those
+//!    entries to another tail, which acknowledged them.
+//! 4. A chain is never reduced to replicas that may lack an acknowledged entry. It cannot become
+//!    empty, or consist only of a newcomer that has not settled. The master waits for the other
+//!    replicas instead.
+//! 5. A call takes effect only once, however often it is sent and whichever replica is the head,
+//!    because the head knows the calls in its log.
+//! 6. A replica is identified by its disk. A node that returns with an empty disk is a new replica,
+//!    and joins at the end of the chain.
 //!
 //! # Leases
 //!
-//! A tail that is cut off from the master, or was paused, does not know that it has been taken out. It can acknowledge nothing
-//! any more, since the replica before it does not speak to it; but it could answer reads from what it has, while another tail
-//! acknowledges new writes. So who answers reads needs a *lease*: the master's promise not to take it out for a while.
+//! A tail that is partitioned from the master, or was paused, does not know that it has been
+//! removed. It can no longer acknowledge writes, because its predecessor stops sending to it.
+//! However, it could still serve reads from its own state while another tail acknowledges new
+//! writes. A replica that serves reads therefore needs a *lease*, which is the master's promise not
+//! to remove it for a certain time.
 //!
 //! ```text
-//!   replica     ├── report ──────────────── lease: 400 ms by its own clock ──┤ answers no reads
+//!   replica     ├── report ──────────────── lease: 400 ms by its own clock ──┤ stops serving reads
 //!                      ╲       ╱ chain
-//!   master              ├─────╱──────── patience: 500 ms by its own clock ──────────┤ takes it out
+//!   master              ├─────╱──────── timeout: 500 ms by its own clock ───────────┤ removes the replica
 //! ```
 //!
-//! The lease counts from when the report left, and the patience from when it came. So only the *speed* of the two clocks
-//! matters, and only over half a second: the promise holds as long as the replica's clock loses less than a fifth against the
-//! master's ([`Settings::lease`] against [`Settings::timeout`]). What a clock says the time is does not matter. While the master is
-//! down leases run out, and reads wait; writes go on.
+//! The lease starts when the report is sent, and the master's timeout starts when the report
+//! arrives. Only the *rates* of the two clocks matter, and only over half a second. The promise
+//! holds as long as the replica's clock runs less than a fifth slower than the master's (compare
+//! [`Settings::lease`] with [`Settings::timeout`]). The clocks' absolute readings are irrelevant.
+//! While the master is down, leases expire and reads wait, but writes continue.
 //!
 //! # CRAQ
 //!
-//! With [`Reads::Anywhere`] all replicas answer reads (Terrace and Freedman, "Object Storage on CRAQ", USENIX ATC 2009). A replica that
-//! has no entry for the key on its way is sure to have the latest version, since each write passes it before it is
-//! acknowledged. Otherwise it asks the tail how far that has acknowledged, and answers with the version that was the latest there. So
-//! reads that meet no writes scale with the number of replicas, and stay linearizable. [`Reads::Relaxed`] asks nobody.
+//! With [`Reads::Anywhere`], all replicas serve reads (Terrace and Freedman, "Object Storage on
+//! CRAQ", USENIX ATC 2009). A replica with no pending entry for the key must have the latest
+//! version, because every write passes through it before being acknowledged. Otherwise, it asks the
+//! tail for the last acknowledged index, and returns the latest version as of that index. Reads
+//! that do not overlap with writes therefore scale with the number of replicas, and reads remain
+//! linearizable. [`Reads::Relaxed`] never consults the tail.
 //!
 //! # Bounds
 //!
-//! - [`UNACKNOWLEDGED_MAX`] entries are on their way down the chain; the head refuses more writes.
-//! - One replica at a time joins from outside. Others ask again.
-//! - A client has one write open; up to [`WAITING_WRITES_MAX`] more wait, and one beyond fails as overloaded.
+//! - At most [`UNACKNOWLEDGED_MAX`] entries are in flight along the chain. The head rejects further
+//!   writes.
+//! - Only one replica at a time joins from outside. Others retry later.
+//! - A client has one write outstanding, and queues up to [`WAITING_WRITES_MAX`] more. Further
+//!   writes fail as overloaded.
 //!
-//! # What real systems do and this does not
+//! # Differences from real systems
 //!
-//! - The master is one node, with one disk. Real ones are replicated themselves (by Paxos in the paper; ZooKeeper for CRAQ). While
-//!   it is down nobody is taken out, so that one more crash stops all writes. Its disk must not be lost: it would make a new first chain.
-//! - A newcomer gets the log from its beginning, or from where it parts from its own: the log is never cut at its front. Real
-//!   systems copy a snapshot first.
-//! - There is one chain. Real systems have many, and place each object by hashing, so that heads and tails are spread over the nodes.
+//! - The master is a single node with a single disk. Real masters are replicated (with Paxos in the
+//!   paper, and ZooKeeper in CRAQ). While the master is down, no replica can be removed, so one
+//!   more crash stops all writes. Its disk must not be lost, or it would create a new initial
+//!   chain.
+//! - A newcomer receives the log from the beginning, or from the point where its own log diverges,
+//!   because the front of the log is never truncated. Real systems copy a snapshot first.
+//! - There is only one chain. Real systems have many and assign objects to them by hashing, which
+//!   spreads heads and tails across the nodes.
 
 mod client;
 mod config;

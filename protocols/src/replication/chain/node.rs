@@ -1,4 +1,4 @@
-//! The nodes of the protocol, as their host drives them.
+//! The protocol's node type, which a host drives.
 
 use seedbed_sim::{Halt, NodeId, RequestId, SyncTicket};
 
@@ -11,10 +11,10 @@ use super::replica::Replica;
 use crate::replication::node_role::{NodeRole, nodes};
 
 nodes! {
-    /// Holds the data.
+    /// A node that stores the data.
     Replica,
-    /// Says who is in the chain.
+    /// The node that decides the chain's membership.
     Master,
-    /// Asks for the data.
+    /// A node that sends requests on behalf of a user.
     Client,
 }

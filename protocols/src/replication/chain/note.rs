@@ -10,79 +10,84 @@ use crate::replication::notes::notes;
 use crate::replication::vocabulary::{self, counted};
 
 notes!(
-    /// An event. It prints as a sentence without its subject, which is the node: `is the tail in epoch 2`.
+    /// An event in the trace. It is displayed as a sentence whose implied subject is the node, such
+    /// as `is the tail in epoch 2`.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
     pub enum Note {
-        /// A replica came up, and recovered. It serves once it has heard who is in the chain.
+        /// A replica has booted and recovered. It starts serving once it learns the chain's
+        /// membership.
         #[kind = "recovered"]
         Recovered {
-            /// The last entry of its log.
+            /// The last entry in the replica's log.
             last: LogIndex,
         },
         DroppedTornTail,
-        /// A replica has another part, or the same in another chain.
+        /// A replica took a role in a new chain. The role may be the same as before.
         #[kind = "took-place"]
         TookPlace {
-            /// Which.
+            /// The replica's role.
             role: Role,
-            /// In which chain.
+            /// The epoch of the new chain.
             epoch: Epoch,
         },
         AskedForMissing,
-        /// A replica sends the one that comes after it what that lacks.
+        /// A replica resends the entries that its successor lacks.
         #[kind = "resends"]
         Resends {
-            /// To whom.
+            /// The receiving replica.
             to: NodeId,
-            /// After this entry.
+            /// The entry after which resending starts.
             after: LogIndex,
-            /// How many.
+            /// The number of entries to resend.
             entries: u64,
         },
         Rewound,
-        /// A replica passed over what somebody says in a chain that is past.
+        /// A replica ignored a message from an earlier epoch.
         #[kind = "ignored-past"]
         IgnoredPast {
-            /// Who.
+            /// The sender of the message.
             from: NodeId,
-            /// In which.
+            /// The epoch of the message.
             epoch: Epoch,
         },
-        /// A replica did not answer a read, since its lease is over: it may have been taken out of the chain.
+        /// A replica did not serve a read because its lease had expired, so it may have been
+        /// removed from the chain.
         #[kind = "lease-is-over"]
         LeaseIsOver {
-            /// Who asked.
+            /// The client that requested the read.
             client: NodeId,
         },
-        /// A replica asked the tail which version of a key is acknowledged, since another is on its way.
+        /// A replica asked the tail which version of a key is acknowledged, because a newer version
+        /// is in flight.
         #[kind = "asked-tail"]
         AskedTail {
-            /// Whose read it is.
+            /// The client that requested the read.
             client: NodeId,
         },
         RecognisedRetry,
         IgnoredStaleWrite,
         RefusedWriteInWait,
-        /// The master has heard of all replicas, or of those that there are, and made the first chain.
+        /// The master created the initial chain from all replicas, or from those that reported in
+        /// time.
         #[kind = "founded"]
         Founded {
-            /// Of so many.
+            /// The number of members in the chain.
             members: u64,
         },
-        /// The master has heard nothing of a replica for too long, and took it out.
+        /// The master removed a replica that had been silent for too long.
         #[kind = "took-out"]
         TookOut {
-            /// Whom.
+            /// The removed replica.
             replica: NodeId,
-            /// The chain without it.
+            /// The epoch of the first chain without the replica.
             epoch: Epoch,
         },
-        /// The master has put a replica behind the tail.
+        /// The master appended a replica after the tail.
         #[kind = "added"]
         Added {
-            /// Whom.
+            /// The removed replica.
             replica: NodeId,
-            /// The chain with it.
+            /// The epoch of the first chain that includes the replica.
             epoch: Epoch,
         },
         Retried,
@@ -92,7 +97,7 @@ notes!(
 );
 
 impl Note {
-    /// The sentence, with nodes called as `name` says.
+    /// Returns the note as a sentence, using `name` to name nodes.
     pub fn sentence<N: fmt::Display>(&self, name: impl Fn(NodeId) -> N) -> String {
         match *self {
             Self::Recovered { last } => vocabulary::recovered(last),

@@ -1,4 +1,4 @@
-//! Reads: who answers them, and from which version.
+//! Read handling, which determines the replica and the version that serve a read.
 //!
 //! ```text
 //!   applied = acknowledged          durable
@@ -21,7 +21,7 @@ use crate::replication::log::{Call, Entry, LogIndex, Origin};
 use crate::replication::state::user_key;
 use crate::storage::Change;
 
-/// What the entries that are not applied here make of a key.
+/// A version of a key that was written by an entry that this replica has not applied yet.
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Version {
     index: LogIndex,
@@ -29,7 +29,7 @@ struct Version {
 }
 
 impl Replica {
-    /// A client asks for a key.
+    /// Handles a client's read request.
     pub(super) fn on_read(
         &mut self,
         client: NodeId,
@@ -48,7 +48,7 @@ impl Replica {
         }
     }
 
-    /// Answers with the latest acknowledged version, whatever it takes.
+    /// Responds with the latest acknowledged version, consulting the tail if necessary.
     fn answer_latest(&mut self, origin: Origin, key: Bytes, cx: &mut Cx<'_>) -> Handled {
         let trusts_itself = self.config.settings.planted == Planted::ServeBeforeSettled;
         if !self.has_settled() && !trusts_itself {
@@ -63,7 +63,8 @@ impl Replica {
             return Ok(());
         }
         let value = self.state.get(cx.disk(), &key, None)?;
-        // The disk takes its time, and a lease may run out in it.
+        // The lease is checked after the disk read, because it may expire while the read is in
+        // progress.
         if !self.has_lease(cx) {
             let client = origin.client;
             cx.note(Note::LeaseIsOver { client });
@@ -74,7 +75,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Answers from what is here.
+    /// Responds from local data alone.
     fn answer_relaxed(
         &mut self,
         origin: Origin,
@@ -104,7 +105,7 @@ impl Replica {
         Ok(())
     }
 
-    /// The versions of a key that are durable here up to `to`, and not applied: oldest first.
+    /// Returns the locally durable but unapplied versions of `key` up to `to`, oldest first.
     fn versions(
         &mut self,
         key: &[u8],
@@ -123,7 +124,7 @@ impl Replica {
         if self.log.is_recent(applied) {
             self.log.recent(applied, to).for_each(look);
         } else {
-            // After a restart what is not applied is in the file alone.
+            // After a restart, unapplied entries are only in the log file.
             self.log.walk(cx.disk(), applied.next(), |entry| {
                 if entry.index > to {
                     return ControlFlow::Break(());
@@ -143,8 +144,9 @@ impl Replica {
         cx.send(chain.tail().node, Message::AskTail { epoch, origin, key });
     }
 
-    /// A replica wants to know how far this tail has acknowledged. It is told what the tail itself would answer from, or
-    /// nothing: then its client asks again.
+    /// Handles a replica's request for this tail's last acknowledged entry. Responds with the
+    /// position at which the tail itself would serve a read. If the tail is currently unable to
+    /// serve reads, it does not respond, and the client retries.
     pub(super) fn on_ask_tail(
         &mut self,
         from: NodeId,
@@ -163,8 +165,9 @@ impl Replica {
         }
     }
 
-    /// The tail says how far it had acknowledged when it was asked. The version that was the latest there is here: whatever the
-    /// tail has came past this replica. If more is acknowledged by now, that will do too.
+    /// Completes a read once the tail has reported its last acknowledged entry. This replica has
+    /// the latest version as of that entry, because all of the tail's entries passed through it. A
+    /// version that has been acknowledged since then is also valid.
     pub(super) fn on_tail_is_at(
         &mut self,
         origin: Origin,
@@ -176,7 +179,7 @@ impl Replica {
         self.answer_with(origin, key, latest, cx)
     }
 
-    /// Sends a client elsewhere, or lets it ask again later.
+    /// Tells a client to use another replica or to retry later.
     pub(super) fn redirect(&self, client: NodeId, call: Call, cx: &mut Cx<'_>) {
         let chain = self.chain.clone();
         cx.send(client, Message::Redirect { call, chain });
@@ -192,7 +195,7 @@ fn answer(origin: Origin, value: Option<Bytes>, position: LogIndex, cx: &mut Cx<
     cx.send(origin.client, answer);
 }
 
-/// What a change makes of a user's key; `None` where it does not touch it.
+/// Returns the value of a user key after `change`, or `None` if the change does not affect the key.
 fn value_after(change: &Change, key: &[u8]) -> Option<Option<Bytes>> {
     match change {
         Change::Put(changed, value) => {

@@ -1,4 +1,4 @@
-//! A replica: what it holds, its place in the chain, and what it does with what is durable and acknowledged.
+//! A replica's state, its role in the chain, and its handling of durable and acknowledged entries.
 
 use std::sync::Arc;
 
@@ -20,10 +20,11 @@ use crate::replication::node_role::NodeRole;
 use crate::replication::state::{Standing, State};
 use crate::storage::{EngineError, Milestones};
 
-/// Entries that may be on their way down the chain; writes beyond are refused as overloaded.
+/// The maximum number of entries in flight along the chain. Further writes are rejected as
+/// overloaded.
 pub const UNACKNOWLEDGED_MAX: u64 = 4096;
 
-/// A replica.
+/// A node that stores the data in a chain.
 #[derive(Clone)]
 pub struct Replica {
     pub(super) config: ReplicaConfig,
@@ -31,20 +32,21 @@ pub struct Replica {
     pub(super) state: State,
     pub(super) me: Member,
     life: u32,
-    /// The latest chain that it has heard of in this life.
+    /// The latest chain that this incarnation has received.
     pub(super) chain: Option<Arc<Chain>>,
     pub(super) role: Role,
-    /// Whom it gets entries from; the head has none.
+    /// The replica from which entries are received, or `None` at the head.
     pub(super) upstream: Option<Upstream>,
-    /// Whom it sends entries to, once that one has joined.
+    /// The replica to which entries are sent, once it has joined.
     pub(super) downstream: Option<Downstream>,
-    /// It knows that everything up to here is acknowledged. It may lack some of it.
+    /// The last entry known to be acknowledged. This replica may not have all entries up to it.
     pub(super) acknowledged: LogIndex,
-    /// Up to where clients need no answer of this replica, if it is the tail: another has answered them, or they ask again.
+    /// The last entry that needs no response from this replica as the tail. The clients that wrote
+    /// the entries up to this one have already received a response or will retry.
     answered: LogIndex,
-    /// Until when it may serve reads.
+    /// The time until which this replica may serve reads.
     lease_until: LocalInstant,
-    /// How long its start took.
+    /// The time that this replica took to start.
     start: Span,
 }
 
@@ -73,7 +75,7 @@ impl NodeRole<Node> for Replica {
             role: Role::Outside,
             upstream: None,
             downstream: None,
-            // What else of its log is acknowledged it hears from its neighbours.
+            // The replica learns from its neighbours which later entries are acknowledged.
             acknowledged: state.applied(),
             answered: last,
             lease_until: LocalInstant::ZERO,
@@ -159,7 +161,8 @@ impl NodeRole<Node> for Replica {
             self.state.on_synced(ticket);
             return Ok(());
         }
-        // What came while the sync was under way goes with the next one, which need not wait for what follows here.
+        // Start the next sync first, so that entries written during the last sync do not wait for
+        // the work below.
         self.log.begin_sync(cx.disk())?;
         self.on_durable(cx)
     }
@@ -229,8 +232,9 @@ impl Inspect for Replica {
 }
 
 impl Replica {
-    /// Whether this is said in the chain that the replica is in. What is of an earlier one is past: its sender may have been
-    /// taken out and not know it. What is of a later one will be said again, when this replica has heard of that.
+    /// Returns whether a message belongs to the replica's current epoch. A message from an earlier
+    /// epoch is stale, and its sender may have been removed without knowing it. A message from a
+    /// later epoch will be resent after this replica has learned of that epoch.
     fn is_of_now(&self, from: NodeId, epoch: Epoch, cx: &mut Cx<'_>) -> bool {
         let known = self.epoch();
         if epoch < known {
@@ -240,12 +244,13 @@ impl Replica {
         epoch == known
     }
 
-    /// The epoch of the chain that it knows; zero where it knows none.
+    /// Returns the epoch of the latest known chain, or zero if no chain is known.
     pub(super) fn epoch(&self) -> Epoch {
         self.chain.as_ref().map_or(Epoch::default(), |it| it.epoch)
     }
 
-    /// It is time to say that it is here: to the master, and to its neighbours where they wait for something.
+    /// Handles the heartbeat timer by reporting to the master and contacting any neighbour that is
+    /// waiting for a message.
     fn on_beat(&mut self, cx: &mut Cx<'_>) {
         self.report(cx);
         self.look_upstream(cx);
@@ -269,9 +274,10 @@ impl Replica {
         cx.send(self.config.settings.master, Message::Report(report));
     }
 
-    /// The master says who is in the chain, in answer to a report.
+    /// Handles the chain that the master sent in response to a report.
     ///
-    /// One of an earlier life is answered too late: the chain may be past, and this life would not know.
+    /// A response to an earlier incarnation's report is ignored, because the chain may be outdated
+    /// and this incarnation would have no way to tell.
     fn on_chain(&mut self, chain: Arc<Chain>, answers: Option<Beat>, cx: &mut Cx<'_>) -> Handled {
         let Some(beat) = answers.filter(|beat| beat.life == self.life) else {
             return Ok(());
@@ -280,7 +286,8 @@ impl Replica {
             return Ok(());
         }
         if chain.role_of(self.me) != Role::Outside {
-            // It counts from when the report left here, so that it is over before the master's patience is.
+            // The lease starts when the report was sent, so that it expires before the master's
+            // timeout does.
             self.lease_until = self.lease_until.max(beat.at + self.config.settings.lease);
         }
         if chain.epoch > self.epoch() {
@@ -289,7 +296,8 @@ impl Replica {
         Ok(())
     }
 
-    /// Takes its place in another chain. Whatever it knew of its neighbours is past; it joins the one before it anew.
+    /// Takes this replica's role in a new chain. Discards all state about its neighbours and joins
+    /// its predecessor again.
     fn take_role(&mut self, chain: Arc<Chain>, cx: &mut Cx<'_>) -> Handled {
         let role = chain.role_of(self.me);
         cx.note(Note::TookPlace {
@@ -303,7 +311,8 @@ impl Replica {
             self.state.accept_unapplied(cx.disk(), &mut self.log)?;
         }
         self.answered = self.answered.max(self.state.applied());
-        // One that has restarted is joined already, as the one after it sees it.
+        // After a restart, the successor believes that it has already joined this replica, so it
+        // must be invited.
         let is_back = self.chain.is_none();
         self.downstream = None;
         self.upstream = chain.before(self.me).map(|it| Upstream::new(it.node, cx));
@@ -318,8 +327,9 @@ impl Replica {
         self.on_durable(cx)
     }
 
-    /// Whether it has everything that was acknowledged in earlier chains. Each new chain begins with the doubt: the one
-    /// before it may have heard more.
+    /// Returns whether this replica has every entry acknowledged in earlier chains. A replica
+    /// cannot be sure of this at the start of a new chain, because its predecessor may have
+    /// received more entries.
     pub(super) fn has_settled(&self) -> bool {
         let durable = self.log.durable();
         let upstream = self.upstream.as_ref();
@@ -327,12 +337,13 @@ impl Replica {
         self.role != Role::Outside && has_all
     }
 
-    /// Whether the master can't have taken it out yet.
+    /// Returns whether the lease is still valid, so that the master cannot have removed this
+    /// replica.
     pub(super) fn has_lease(&self, cx: &Cx<'_>) -> bool {
         cx.clock() < self.lease_until || self.config.settings.planted == Planted::ServeWithoutLease
     }
 
-    /// A client wants something done.
+    /// Handles a client's write request.
     fn on_write(&mut self, proposal: Arc<Proposal>, cx: &mut Cx<'_>) -> Handled {
         let origin = proposal.origin;
         let (client, call) = (origin.client, origin.call);
@@ -345,7 +356,7 @@ impl Replica {
                 cx.note(Note::IgnoredStaleWrite { client, call });
                 return Ok(());
             }
-            // A retry. If it is still on its way, the tail will answer.
+            // This is a retry. If the original write is still in flight, the tail will respond.
             Standing::Repeated(index) => {
                 cx.note(Note::RecognisedRetry { client, index });
                 if index <= self.acknowledged {
@@ -367,7 +378,7 @@ impl Replica {
         self.has_written(cx)
     }
 
-    /// There is more in the log than is durable.
+    /// Starts a sync after new entries have been written to the log.
     pub(super) fn has_written(&mut self, cx: &mut Cx<'_>) -> Handled {
         self.log.begin_sync(cx.disk())?;
         if self.config.settings.planted == Planted::AcknowledgeBeforeDurable && self.role.is_tail()
@@ -378,7 +389,8 @@ impl Replica {
         Ok(())
     }
 
-    /// More of the log may be durable here: it goes on down the chain, and at the tail it is acknowledged.
+    /// Handles newly durable entries by forwarding them down the chain or, at the tail,
+    /// acknowledging them.
     pub(super) fn on_durable(&mut self, cx: &mut Cx<'_>) -> Handled {
         if self.role == Role::Outside {
             self.say_how_far(cx);
@@ -391,8 +403,9 @@ impl Replica {
         self.ship(cx)
     }
 
-    /// As the tail: everything up to here is durable on all replicas of the chain. It is applied first, so that who hears of
-    /// it and reads here finds it.
+    /// Acknowledges the entries up to `to` at the tail. These entries are durable on every replica
+    /// in the chain. They are applied first, so that they are visible to any client that reads from
+    /// the tail after the acknowledgement.
     fn acknowledge(&mut self, to: LogIndex, cx: &mut Cx<'_>) -> Handled {
         if to <= self.acknowledged && to <= self.answered {
             return Ok(());
@@ -403,7 +416,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Tells clients, and the replicas before this one.
+    /// Sends acknowledgements to the clients and up the chain.
     fn tell_acknowledged(&mut self, to: LogIndex, cx: &mut Cx<'_>) {
         let origins: Vec<_> = self
             .log
@@ -418,12 +431,12 @@ impl Replica {
         self.pass_up(to, cx);
     }
 
-    /// What comes after this entry is cut off its log.
+    /// Resets the record of responses after the log has been truncated to `to`.
     pub(super) fn forget_answers_after(&mut self, to: LogIndex) {
         self.answered = self.answered.min(to);
     }
 
-    /// Applies what is acknowledged and durable here, and lets go of it.
+    /// Applies the entries that are acknowledged and locally durable, and drops them from memory.
     pub(super) fn apply(&mut self, cx: &mut Cx<'_>) -> Handled {
         self.apply_to_acknowledged(cx.disk())?;
         self.log.forget_applied(self.state.applied());

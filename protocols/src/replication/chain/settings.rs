@@ -1,10 +1,10 @@
-//! The settings of a chain, declared once. See [`settings`](crate::settings).
+//! The single place where the chain's settings are declared. See [`settings`](crate::settings).
 
 use super::config::{Reads, Settings};
 use crate::replication::CHECKPOINT_ENTRIES_MAX;
 use crate::settings::{Form, Setting, duration, number};
 
-/// Who answers reads, each as it is where a file says no more.
+/// The read modes, each with its default parameters.
 const READS: [Reads; 3] = [Reads::Tail, Reads::Anywhere, Reads::Relaxed { versions: 0 }];
 
 fn place(reads: Reads) -> usize {

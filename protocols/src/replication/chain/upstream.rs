@@ -1,5 +1,5 @@
-//! What a replica has to do with the one before it: it joins, takes entries in order, and says how far it is. Who is not in
-//! the chain does the same with its tail.
+//! A replica's interaction with its predecessor: joining it, receiving entries in order, and
+//! reporting progress. A replica outside the chain treats the tail as its predecessor.
 
 use seedbed_sim::{Halt, LocalInstant, NodeId};
 
@@ -11,21 +11,24 @@ use super::replica::Replica;
 use super::{Cx, Handled};
 use crate::replication::log::{Entries, Epoch, Limit, LogIndex};
 
-/// After how many heartbeats of silence a replica takes it that the one before it has forgotten it.
+/// The number of heartbeat intervals of silence after which a replica assumes that its predecessor
+/// no longer has a record of its join.
 pub(super) const HEARTBEATS_OF_SILENCE: u64 = 4;
 
-/// What a replica knows of the one before it.
+/// A replica's view of its predecessor.
 #[derive(Clone, Debug)]
 pub(super) struct Upstream {
     pub(super) node: NodeId,
-    /// This log is a beginning of that one's, which was durable to here when it said so. `None`: it has not said so.
+    /// The predecessor's durable log position at the time it accepted the join, or `None` if it has
+    /// not accepted the join yet. Acceptance confirms that this replica's log is a prefix of the
+    /// predecessor's.
     had: Option<LogIndex>,
     asked_at: LocalInstant,
     heard_at: LocalInstant,
 }
 
 impl Upstream {
-    /// Nothing is known of it.
+    /// Creates the state for a predecessor that has not responded yet.
     pub(super) fn new(node: NodeId, cx: &Cx<'_>) -> Self {
         let now = cx.clock();
         Self {
@@ -36,14 +39,16 @@ impl Upstream {
         }
     }
 
-    /// Whether who has so much lacks nothing of what the other had.
+    /// Returns whether a log that is durable up to `durable` contains everything that the
+    /// predecessor had when it accepted the join.
     pub(super) fn has_all(&self, durable: LogIndex) -> bool {
         self.had.is_some_and(|had| had <= durable)
     }
 }
 
 impl Replica {
-    /// Says how its log ends, so that the other can go on from there.
+    /// Sends the end position of this replica's log to the predecessor, so that the predecessor can
+    /// continue from there.
     pub(super) fn join(&mut self, cx: &mut Cx<'_>) {
         let (epoch, member) = (self.epoch(), self.me);
         let Some(upstream) = &mut self.upstream else {
@@ -59,14 +64,16 @@ impl Replica {
         cx.send(upstream.node, join);
     }
 
-    /// The one before it does not know it: that one has restarted, or has heard of the chain only now.
+    /// Rejoins a predecessor that has no record of this replica, because the predecessor has
+    /// restarted or has only just learned of the chain.
     pub(super) fn join_again(&mut self, from: NodeId, cx: &mut Cx<'_>) {
         if self.hears(from, cx) {
             self.join(cx);
         }
     }
 
-    /// Joins once more where the first time may have been lost, or forgotten.
+    /// Resends the join request if the request may have been lost or the predecessor may have
+    /// forgotten it.
     pub(super) fn look_upstream(&mut self, cx: &mut Cx<'_>) {
         let Some(upstream) = &self.upstream else {
             return;
@@ -79,7 +86,7 @@ impl Replica {
         }
     }
 
-    /// Whether this is the one before it.
+    /// Returns whether `from` is the predecessor, and if so records the time of contact.
     fn hears(&mut self, from: NodeId, cx: &Cx<'_>) -> bool {
         let is_deaf = self.config.settings.planted != Planted::ListenToThePast;
         let Some(upstream) = self.upstream.as_mut().filter(|it| it.node == from) else {
@@ -89,7 +96,7 @@ impl Replica {
         true
     }
 
-    /// The other has found this log to be a beginning of its own.
+    /// Handles the predecessor's confirmation that this replica's log is a prefix of its own.
     pub(super) fn on_joined(
         &mut self,
         from: NodeId,
@@ -100,15 +107,17 @@ impl Replica {
             return Ok(());
         }
         if let Some(upstream) = &mut self.upstream {
-            // What it has got since the first answer was acknowledged by nobody without this replica.
+            // Entries that the predecessor has received since its first response cannot have been
+            // acknowledged without this replica.
             upstream.had.get_or_insert(end);
         }
         self.hears_acknowledged(acknowledged);
         self.on_durable(cx)
     }
 
-    /// It joins from outside, and its log has what the chain does not: a head that was taken out had taken it in, and nobody
-    /// has acknowledged it.
+    /// Truncates the log of a replica that is joining from outside the chain and has entries that
+    /// the chain lacks. Such entries were accepted by a head that has since been removed, and were
+    /// never acknowledged.
     pub(super) fn on_rewind(
         &mut self,
         from: NodeId,
@@ -116,7 +125,8 @@ impl Replica {
         (end, of): (LogIndex, Epoch),
         cx: &mut Cx<'_>,
     ) -> Handled {
-        // An answer to a join that another has overtaken must not cut what has come since.
+        // A stale response to an earlier join request must not truncate entries that have arrived
+        // since.
         let is_late = (self.log.written(), self.log.last_epoch()) != (have, have_epoch);
         if is_late || self.role != Role::Outside || !self.hears(from, cx) {
             return Ok(());
@@ -137,7 +147,7 @@ impl Replica {
         Ok(())
     }
 
-    /// The next entries come.
+    /// Handles a batch of entries from the predecessor.
     pub(super) fn on_append(
         &mut self,
         from: NodeId,
@@ -149,17 +159,19 @@ impl Replica {
             return Ok(());
         }
         let written = self.log.written();
-        // A repetition: sent again since it joined again. What it says may have been lost.
+        // These entries are duplicates, resent after a rejoin. Report progress again, in case the
+        // last report was lost.
         if entries.last() <= written {
             self.say_how_far(cx);
             return Ok(());
         }
-        // A gap: what comes between was lost, or is still on its way behind this.
+        // There is a gap, so the entries in between were lost or have been overtaken by this
+        // message.
         if entries.first() > written.next() {
             self.ask_for_missing(cx);
             return Ok(());
         }
-        // What overlaps is here already; entries never change.
+        // Entries never change, so those that are already in the log can be skipped.
         let entries = entries.part(written.next(), Limit::NONE);
         self.log.append_all(cx.disk(), entries)?;
         self.hears_acknowledged(acknowledged);
@@ -167,7 +179,8 @@ impl Replica {
         self.has_written(cx)
     }
 
-    /// The one before it has had nothing to send for a while.
+    /// Handles a heartbeat, which the predecessor sends when it has had no entries to send for a
+    /// while.
     pub(super) fn on_heartbeat(
         &mut self,
         from: NodeId,
@@ -187,8 +200,9 @@ impl Replica {
         Ok(())
     }
 
-    /// Everything up to here is acknowledged. Who has restarted, or comes from outside, learns it from the one before it;
-    /// all others know it sooner from the one after them.
+    /// Records that all entries up to `acknowledged` are acknowledged. A replica that has restarted
+    /// or is joining from outside learns this position from its predecessor. All other replicas
+    /// learn it earlier, from their successors.
     fn hears_acknowledged(&mut self, acknowledged: LogIndex) {
         let has_joined = self.upstream.as_ref().is_some_and(|it| it.had.is_some());
         if has_joined {
@@ -196,8 +210,8 @@ impl Replica {
         }
     }
 
-    /// Asks for what is missing, unless it was asked for a short while ago: the answer may be on its way behind a long
-    /// queue of what can't be used.
+    /// Requests the missing entries, unless they were requested recently. The response may still be
+    /// queued behind many unusable messages.
     fn ask_for_missing(&mut self, cx: &mut Cx<'_>) {
         let upstream = self.upstream.as_ref();
         let asked_at = upstream.map_or(LocalInstant::ZERO, |it| it.asked_at);
@@ -208,7 +222,8 @@ impl Replica {
         }
     }
 
-    /// Says how far it is: who joins, what it has; a replica of the chain, what it knows to be acknowledged.
+    /// Reports progress to the predecessor. A joining replica reports its durable position, and a
+    /// chain member reports the position that it knows to be acknowledged.
     pub(super) fn say_how_far(&mut self, cx: &mut Cx<'_>) {
         if self.role != Role::Outside {
             self.pass_up(self.acknowledged, cx);
@@ -221,7 +236,7 @@ impl Replica {
         }
     }
 
-    /// Tells the one before it what is acknowledged.
+    /// Sends the acknowledged position to the predecessor.
     pub(super) fn pass_up(&self, index: LogIndex, cx: &mut Cx<'_>) {
         if let Some(upstream) = &self.upstream {
             let epoch = self.epoch();

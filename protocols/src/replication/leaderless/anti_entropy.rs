@@ -8,8 +8,9 @@
 //!   n0 ──records──────────────────► n1
 //! ```
 //!
-//! In each period, a replica starts an exchange with every peer that shares a segment with it, so one period repairs all of its keys. In a
-//! cluster of up to three replicas it contacts one peer in turn, since that already compares every pair.
+//! In each period, a replica starts an exchange with every peer with which it shares a segment, so
+//! a single period repairs all of its keys. In a cluster of up to three replicas, each replica
+//! contacts only one peer per period, in rotation, since that is enough to compare every pair.
 //!
 //! A lost message ends the exchange. The next one starts from the roots again.
 
@@ -29,7 +30,7 @@ use super::ring::Segment;
 use super::store::Receipt;
 
 impl Replica {
-    /// A period of anti-entropy is over.
+    /// Runs one period of anti-entropy and schedules the next.
     pub(super) fn compare_trees(&mut self, cx: &mut Cx<'_>) {
         let settings = &self.config.settings;
         let count = settings.sites.len() as u32;
@@ -46,10 +47,11 @@ impl Replica {
         }
     }
 
-    /// Sends each chosen peer the roots of the segments that it shares with this replica.
+    /// Sends each chosen peer the hash tree roots of the segments that the peer shares with this
+    /// replica.
     pub(super) fn send_roots(&self, is_chosen: impl Fn(NodeId) -> bool, cx: &mut Cx<'_>) {
         let (rings, epoch) = (&self.rings, self.coordinator.epoch);
-        // A replica of another cluster gets all roots, and picks those of its own segments.
+        // A replica in another cluster receives all roots, and selects those of its own segments.
         let all = (0..self.config.settings.sites.len() as u32).map(NodeId);
         let remote: Vec<NodeId> = all
             .filter(|it| rings.nodes.binary_search(it).is_err())
@@ -180,7 +182,8 @@ impl Replica {
         let records = records.into();
         let answer = Message::Records { records, wanted };
         if self.config.settings.confirms_tombstones() {
-            // The receiver may remove its own tombstone on seeing this one, so a crash must not undo it.
+            // The receiver may remove its own tombstone when it sees the sender's, so the sender's
+            // tombstone must survive a crash.
             return self.acknowledge(Receipt::Read { to, answer }, cx);
         }
         cx.send(to, answer);

@@ -1,9 +1,11 @@
-//! Restoring a replica from a backup, as operators do after a disk has failed.
+//! Restores a replica from a backup, as an operator would after a disk failure.
 //!
-//! The records that the replica had when the backup was taken replace those that it has. It has acknowledged others meanwhile, so fewer
-//! replicas have these than their writers waited for, and a quorum can miss them, until a read or anti-entropy repairs the replica.
+//! The records in the backup replace the replica's current records, so the replica loses the writes
+//! that it has acknowledged since the backup. Those writes are then on fewer replicas than their
+//! writers waited for, and a quorum can miss them until read repair or anti-entropy repairs the
+//! replica.
 //!
-//! The replica draws a new actor identifier, since it has forgotten which dots it has used.
+//! The replica picks a new actor identifier, since it no longer knows which dots it has used.
 
 use seedbed_sim::{LocalInstant, Span};
 

@@ -1,4 +1,4 @@
-//! Records while they change: decoded, with a map of cells.
+//! The decoded form of a record, which is a map of cells. Records are modified in this form.
 
 use std::collections::BTreeMap;
 
@@ -16,9 +16,9 @@ use crate::versioning::{ActorId, DottedVersions, UpdateTimes, VersionVector};
 /// An update that a coordinator applies to a record.
 pub(super) struct Update<'a> {
     pub(super) operation: &'a Operation,
-    /// What the client had read.
+    /// The causal context that the client had read.
     pub(super) context: &'a CausalContext,
-    /// Who coordinates it.
+    /// The actor that coordinates the update.
     pub(super) actor: ActorId,
     pub(super) at: WallTime,
     pub(super) settings: &'a Settings,
@@ -32,7 +32,7 @@ impl Record {
         *self = cells.encode();
     }
 
-    /// Merges what another replica stores.
+    /// Merges in another replica's record.
     pub(super) fn merge(&mut self, other: &Self, conflicts: Conflicts) {
         if conflicts == Conflicts::LastReceived {
             self.clone_from(other);
@@ -80,7 +80,8 @@ impl Cells {
             self.cells.clear();
         }
         let version = |kind, payload: &[u8]| version(at, kind, payload);
-        // Timestamps decide, so a write replaces nothing by itself. But no dot may be used twice.
+        // Timestamps determine the winner, so a write does not explicitly replace any version.
+        // However, a dot must never be reused.
         let mut nothing = VersionVector::default();
         nothing.set(actor, context.get(actor));
         let is_timed = conflicts == Conflicts::LastWriteWins;
@@ -93,7 +94,8 @@ impl Cells {
             Operation::Delete { .. } => {
                 self.cells.entry(Bytes::from_static(VALUE)).or_default();
                 for (name, cell) in &mut self.cells {
-                    // A client that has not read the value deletes what the coordinator has.
+                    // If the client has not read the value, the delete applies to the versions that
+                    // the coordinator has.
                     let read = match name == VALUE && !context.is_empty() {
                         true => context.clone(),
                         false => cell.context(),
@@ -117,7 +119,7 @@ impl Cells {
                 self.write(name, &replaced(context), version, actor);
             }
             Operation::Append { element, .. } => {
-                // Names put elements in the order in which they were appended.
+                // Cell names are built so that the elements sort in append order.
                 let mut name = BytesMut::from(ITEM);
                 name.put_u64(at.as_nanos());
                 name.put_u32(self.cells.len() as u32);
@@ -129,7 +131,8 @@ impl Cells {
         self.resolve(conflicts);
     }
 
-    /// Each actor keeps the sum of the increments that it accepted. A new subtotal replaces its own last one and no other.
+    /// Increments the counter. Each actor keeps a subtotal of the increments that it accepted, and
+    /// a new subtotal replaces only that actor's previous one.
     fn increment(&mut self, by: i64, actor: ActorId, at: WallTime) {
         let cell = self.cells.entry(Bytes::from_static(COUNTER)).or_default();
         let own = cell.iter().find_map(|(dot, version)| {
@@ -156,7 +159,7 @@ impl Cells {
             .put(context, version, actor);
     }
 
-    /// Merges what another replica stores.
+    /// Merges in another replica's cells.
     fn merge(&mut self, other: &Self, conflicts: Conflicts) {
         for (name, cell) in &other.cells {
             self.cells.entry(name.clone()).or_default().merge(cell);
@@ -167,7 +170,7 @@ impl Cells {
 
     fn resolve(&mut self, conflicts: Conflicts) {
         if conflicts == Conflicts::LastWriteWins {
-            // The subtotals of a counter belong together.
+            // The counter cell is exempt, because all of its subtotals must be kept.
             let timed = self.cells.iter_mut().filter(|(name, _)| *name != COUNTER);
             for (_, cell) in timed.filter(|(_, cell)| cell.sibling_count() > 1) {
                 cell.retain_latest(Bytes::cmp);
@@ -199,7 +202,7 @@ impl Cells {
     }
 }
 
-/// Timestamps come first, so that the greater version is the later one.
+/// Encodes a version. The timestamp comes first, so that later versions compare as greater.
 fn version(at: WallTime, kind: u8, payload: &[u8]) -> Bytes {
     let mut version = BytesMut::with_capacity(HEADER_BYTES + payload.len());
     version.put_u64(at.as_nanos());

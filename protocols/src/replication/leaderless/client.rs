@@ -1,4 +1,4 @@
-//! A client: finds a coordinator for each request, or coordinates it itself.
+//! The client, which either finds a coordinator for each request or coordinates the request itself.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,23 +22,24 @@ use crate::replication::log::Call;
 use crate::replication::node_role::NodeRole;
 use crate::versioning::{ActorId, VersionVector};
 
-/// A client.
+/// A client of a leaderless cluster.
 #[derive(Clone, Debug)]
 pub struct Client {
     config: ClientConfig,
-    /// Those of its cluster.
+    /// The sequence of hash rings for the client's cluster.
     rings: Arc<Rings>,
     calls: Calls<Delivery>,
     pub(super) coordinator: Coordinator,
-    /// Names the writes that it coordinates, in this life.
+    /// The actor identifier for the writes that this incarnation of the client coordinates.
     actor: ActorId,
-    /// How many writes of each key it has coordinated.
+    /// The number of writes that the client has coordinated for each key.
     counters: BTreeMap<Bytes, u64>,
-    /// The last timestamp that it has used. The next one is later, whatever its clock says.
+    /// The last timestamp that the client used. The next timestamp is always later, regardless of
+    /// the clock.
     last_timestamp: WallTime,
 }
 
-/// A request and the coordinators that were tried.
+/// A request and the coordinators that have been tried for it.
 #[derive(Clone, Debug)]
 struct Delivery {
     request: Arc<Coordinate>,
@@ -86,7 +87,8 @@ impl NodeRole<Node> for Client {
                 return Ok(());
             }
             Message::Moved(epoch) => {
-                // A request can name a replica of another cluster, which takes steps of its own.
+                // A request can be sent to a replica of another cluster, whose ring epochs are
+                // independent of this cluster's.
                 if self.rings.nodes.contains(&from) {
                     self.coordinator.learn(epoch, cx);
                 }
@@ -170,7 +172,7 @@ impl Client {
         let (request, settings) = (&open.details.request, &self.config.settings);
         let can_coordinate = match request.operation {
             Operation::Get { .. } => true,
-            // The write may need a strict hint, which only a replica can keep.
+            // The write may need a strict hint, and only a replica can store hints.
             Operation::Put { .. } => request.level != Level::Any || settings.hints != Hints::Strict,
             _ => false,
         };
@@ -194,7 +196,8 @@ impl Client {
         self.last_timestamp
     }
 
-    /// A request that this client coordinates. A write gets its next dot for the key.
+    /// Builds the task for a request that this client coordinates. A write is assigned the client's
+    /// next dot for the key.
     fn task(&mut self, request: &Coordinate, cx: &mut Cx<'_>) -> Task {
         let key = request.operation.key();
         let write = (!request.operation.is_read()).then(|| {
@@ -229,7 +232,7 @@ impl Client {
         }
     }
 
-    /// Sends a request to a coordinator that was not tried yet, if there is one.
+    /// Sends a request to a coordinator that has not been tried yet, if there is one.
     fn send(&mut self, mut open: OpenCall<Delivery>, cx: &mut Cx<'_>) {
         let now = cx.clock().since(LocalInstant::ZERO);
         let ring = self.rings.of_routing(self.coordinator.epoch, now);
@@ -261,7 +264,7 @@ impl Client {
         }
         open.details.tried.push(to);
         cx.send(to, Message::Coordinate(Arc::clone(&open.details.request)));
-        // Applied twice, an increment counts twice.
+        // Retrying an increment is unsafe, because it could be counted twice.
         let is_safe = !open.details.request.operation.updates_data_type();
         if let Some(after) = settings.retry_after
             && open.at.is_none()
@@ -285,7 +288,7 @@ impl Client {
         self.finish(by, finished, cx);
     }
 
-    /// Takes in what became of a request that this client has coordinated.
+    /// Handles the result of a request that this client coordinated.
     fn finish(&mut self, from: NodeId, finished: Finished, cx: &mut Cx<'_>) {
         if let Some(Answer { caller, result }) = finished.answer {
             self.end(from, caller.call, result, cx);
@@ -310,17 +313,17 @@ impl Client {
                 position: 0,
                 context: match self.config.settings.conflicts {
                     Conflicts::Siblings => context,
-                    // What the client has read makes no difference.
+                    // These modes ignore what the client has read, so no context is needed.
                     Conflicts::LastWriteWins | Conflicts::LastReceived => CausalContext::default(),
                 },
             }),
-            // The only coordinator that was asked has done nothing.
+            // Only one coordinator was tried, and it did not execute the request.
             Err(reason @ (Reason::Unavailable | Reason::Refused))
                 if open.details.tried.len() <= 1 =>
             {
                 Outcome::Fail(reason)
             }
-            // Some replicas may have the write, or may get it yet.
+            // Some replicas may have the write, or may still receive it.
             Err(reason) => Outcome::Info(reason),
         };
         self.reply(open, outcome, cx);

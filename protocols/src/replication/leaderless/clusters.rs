@@ -1,19 +1,23 @@
-//! Clusters of their own in each site, which send their writes to each other.
+//! Separate clusters, one per site, that forward writes to each other.
 //!
 //! ```text
-//!   site eu: a ring of its own                     site us: another one
+//!   site eu: has its own ring                      site us: has its own ring
 //!   client ──put x──► eu-1 ──store──► eu-2 ✓       us-2 ──store──► us-1, us-3
 //!                       └────────forward x──────────►┘
 //!                     eu-1 ◄──────────done────────── us-2              the write leaves the queue
 //! ```
 //!
-//! With [`Settings::cluster_per_site`] no quorum reaches over the sea: every level counts replicas of the client's own cluster, each of which
-//! has as many copies of a key as the settings say. The replica that coordinates a write sends it to one replica of each other cluster, which
-//! stores it on a quorum of its own and does not send it on. Members join and leave in each cluster apart.
+//! With [`Settings::cluster_per_site`], quorums never span sites. Every level counts only replicas
+//! in the client's own cluster, and each cluster holds the configured number of copies of a key.
+//! The replica that coordinates a write forwards it to one replica in each other cluster. That
+//! replica stores it on a local quorum and does not forward it further. Membership changes
+//! independently in each cluster.
 //!
-//! What is still to be sent is kept in memory, once for each key, and sent again until it is confirmed. A crash loses the queue. So
-//! replicas compare their [hash trees](super::anti_entropy) with those of the other clusters too, which brings that, and what clients have
-//! coordinated themselves. Riak's replication between data centres has the same two parts, and calls them real-time and full synchronisation.
+//! Writes waiting to be forwarded are queued in memory, one per key, and are resent until they are
+//! confirmed. A crash loses the queue, so replicas also compare their [hash
+//! trees](super::anti_entropy) with those of the other clusters. The comparison delivers both the
+//! lost writes and the writes that clients coordinated themselves. Riak's replication between data
+//! centres has the same two mechanisms, which it calls real-time and full synchronisation.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -32,11 +36,11 @@ use super::ring::Tokens;
 use super::rings::{RingEpoch, Rings};
 use crate::replication::log::Call;
 
-/// The rings of all clusters: of one for each site, or of the only one.
+/// The rings of all clusters. There is either one cluster per site or a single cluster.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Clusters {
     by_site: BTreeMap<u32, Arc<Rings>>,
-    /// The further settings, which reach every node together with the rings.
+    /// Additional settings, which are passed to every node along with the rings.
     pub(super) extensions: Extensions,
 }
 
@@ -53,19 +57,21 @@ impl Clusters {
         }
     }
 
-    /// The rings that a site uses. One without replicas uses those of the first site.
+    /// Returns the rings that a site uses. A site without replicas uses the rings of the first
+    /// site.
     pub(super) fn of_site(&self, site: u32) -> &Arc<Rings> {
         let first = self.by_site.values().next();
         let own = self.by_site.get(&site).or(first);
         own.expect("a cluster has replicas")
     }
 
-    /// All replicas of a key in all clusters, once all members have joined and left.
+    /// Returns the replicas of a key in all clusters, after all membership changes have completed.
     pub fn replicas_of(&self, key: &[u8]) -> Vec<NodeId> {
         self.replicas_at(key, Span::MAX)
     }
 
-    /// The same, once the changes are over that are due by a time, counted from the start of the run.
+    /// Returns the replicas of a key in all clusters, after the changes due by `at` have completed.
+    /// `at` is measured from the start of the run.
     pub fn replicas_at(&self, key: &[u8], at: Span) -> Vec<NodeId> {
         let replicas = |rings: &Arc<Rings>| {
             rings
@@ -77,29 +83,30 @@ impl Clusters {
     }
 }
 
-/// The writes that other clusters have not confirmed.
+/// The forwarded writes that other clusters have not yet confirmed.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Forwards {
-    /// The latest one of each key, by the site of the cluster.
+    /// The latest unconfirmed write for each destination site and key.
     pub(super) open: BTreeMap<(u32, Bytes), Forward>,
-    /// Whether a timer for sending them again is set.
+    /// Whether the retransmission timer is set.
     is_timed: bool,
 }
 
-/// A write on its way to another cluster.
+/// A write that is being forwarded to another cluster.
 #[derive(Clone, Debug)]
 pub(super) struct Forward {
     call: Call,
-    /// Who got it last.
+    /// The replica to which the write was last sent.
     pub(super) to: NodeId,
-    /// How often it was sent. Each time another replica gets it.
+    /// The number of times that the write has been sent. Each attempt goes to a different replica.
     times: usize,
-    /// The write, if this node is not a replica of the key and so does not store it.
+    /// The written record, kept here only if this node is not a replica of the key and therefore
+    /// does not store it.
     unstored: Option<Record>,
 }
 
 impl Replica {
-    /// Sends a write to the other clusters.
+    /// Forwards a write to the other clusters.
     pub(super) fn forward(&mut self, key: &Bytes, record: &Record, cx: &mut Cx<'_>) {
         if !self.config.settings.cluster_per_site {
             return;
@@ -107,7 +114,8 @@ impl Replica {
         let own = self.coordinator.site;
         let clusters = Arc::clone(&self.config.clusters);
         for site in clusters.by_site.keys().filter(|it| **it != own) {
-            // A number that no earlier life of this replica has used, so that a late answer confirms nothing else.
+            // Use a number that no earlier incarnation of this replica has used, so that a late
+            // response cannot confirm the wrong write.
             let number = cx.random().next_u64();
             let call = Call { session: 0, number };
             let open = (*site, key.clone());
@@ -127,7 +135,8 @@ impl Replica {
         let Some(forward) = self.forwards.open.get_mut(&(site, key.clone())) else {
             return;
         };
-        // Members may have changed there. Whoever it is coordinates the write.
+        // The remote cluster's membership may have changed, but any node that receives the write
+        // will coordinate it.
         let rings = self.config.clusters.of_site(site);
         let ring = rings.of_reads(RingEpoch::default());
         let replicas = ring.replicas(ring.segment_of(key));
@@ -144,7 +153,7 @@ impl Replica {
         }
     }
 
-    /// Sends again what is not confirmed, as it is now.
+    /// Resends each unconfirmed write, using the key's current record.
     pub(super) fn forward_again(&mut self, cx: &mut Cx<'_>) -> Handled {
         self.forwards.is_timed = false;
         let open: Vec<(u32, Bytes)> = self.forwards.open.keys().cloned().collect();
@@ -159,7 +168,8 @@ impl Replica {
         Ok(())
     }
 
-    /// Another cluster sends a write: this one stores it on as many replicas as it waits for with its own.
+    /// Handles a write forwarded by another cluster, storing it at the same write level as a local
+    /// write.
     pub(super) fn take_in(
         &mut self,
         (from, call): (NodeId, Call),
@@ -179,7 +189,7 @@ impl Replica {
         self.coordinator.begin(task, cx);
     }
 
-    /// Another cluster has stored a write.
+    /// Handles another cluster's confirmation that it has stored a write.
     pub(super) fn on_forwarded(&mut self, call: Call) {
         self.forwards.open.retain(|_, it| it.call != call);
     }

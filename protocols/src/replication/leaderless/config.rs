@@ -10,37 +10,39 @@ use super::rings::Change;
 use crate::kv::Level;
 use crate::storage::EngineSetup;
 
-/// Which node coordinates a request.
+/// The node that coordinates a request.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Coordination {
     /// A replica of the key, chosen by the client.
     #[default]
     Replica,
-    /// The client itself. Updates of counters, sets and lists still go through a replica, since they depend on what it holds.
+    /// The client itself. Updates to counters, sets and lists still go through a replica, since
+    /// they depend on the stored record.
     Client,
 }
 
 impl Coordination {
-    /// All of them by the names that files use.
+    /// All variants, with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] =
         &[("replica", Self::Replica), ("client", Self::Client)];
 }
 
-/// What happens to concurrent writes of one key.
+/// The policy for resolving concurrent writes to the same key.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Conflicts {
     /// All values are kept until a client merges them.
     #[default]
     Siblings,
-    /// The value with the latest wall-clock timestamp wins; the greater value breaks a tie.
+    /// The value with the latest wall-clock timestamp wins. On a tie, the greater value wins.
     LastWriteWins,
-    /// Each replica keeps what reaches it last. Replicas can't tell which of two values is newer, so there is no read repair and no
-    /// anti-entropy, and they can differ for good.
+    /// Each replica keeps the last value that it receives. Replicas cannot determine which of two
+    /// values is newer, so they run neither read repair nor anti-entropy and can diverge
+    /// permanently.
     LastReceived,
 }
 
 impl Conflicts {
-    /// All of them by the names that files use.
+    /// All variants, with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("siblings", Self::Siblings),
         ("last-write-wins", Self::LastWriteWins),
@@ -48,20 +50,21 @@ impl Conflicts {
     ];
 }
 
-/// When a read repairs replicas that returned a stale record.
+/// The point at which a read repairs the replicas that returned a stale record.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum ReadRepair {
-    /// After the client has its answer.
+    /// Repair happens after responding to the client.
     #[default]
     Asynchronous,
-    /// Before the client has its answer, so that as many replicas as the read needed have what it returns.
+    /// Repair happens before responding to the client, so that the returned value is on as many
+    /// replicas as the read required.
     Blocking,
-    /// Never.
+    /// Reads never repair replicas.
     Off,
 }
 
 impl ReadRepair {
-    /// All of them by the names that files use.
+    /// All variants, with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("asynchronous", Self::Asynchronous),
         ("blocking", Self::Blocking),
@@ -69,20 +72,22 @@ impl ReadRepair {
     ];
 }
 
-/// What happens to a write for a replica that does not answer.
+/// The policy for a write to a replica that does not respond.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Hints {
-    /// Read repair and anti-entropy have to deliver it.
+    /// No hint is kept, so read repair or anti-entropy must deliver the write.
     #[default]
     Off,
-    /// A replica that coordinates the write keeps a hint, which counts only at level `any`. A client keeps none.
+    /// The coordinating replica keeps a hint, which counts as an acknowledgement only at
+    /// consistency level `any`. A coordinating client keeps no hints.
     Strict,
-    /// Another node stores the write with a hint and counts towards the level: a sloppy quorum.
+    /// Another node stores the write with a hint, and its acknowledgement counts towards the
+    /// consistency level. This is a sloppy quorum.
     Sloppy,
 }
 
 impl Hints {
-    /// All of them by the names that files use.
+    /// All variants, with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("off", Self::Off),
         ("strict", Self::Strict),
@@ -90,48 +95,51 @@ impl Hints {
     ];
 }
 
-/// Which replicas a read asks.
+/// The set of replicas that a read queries.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum ReadsAsk {
-    /// All that have the key. The first answers count, and the others are repaired too.
+    /// All replicas of the key. The first responses determine the result, but the other replicas
+    /// are also repaired.
     #[default]
     All,
-    /// As many as must answer, the nearest first.
+    /// Only as many replicas as must respond, nearest first.
     Enough,
 }
 
 impl ReadsAsk {
-    /// All of them by the names that files use.
+    /// All variants, with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] =
         &[("all", Self::All), ("enough", Self::Enough)];
 }
 
-/// When a read that asks only enough replicas asks one more.
+/// The policy for querying one extra replica when a read queries only the required number.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Speculation {
-    /// Never.
+    /// No extra replica is queried.
     #[default]
     Never,
-    /// At once.
+    /// The extra replica is queried immediately.
     Always,
-    /// When it has taken so long.
+    /// The extra replica is queried once the read has taken this long.
     After(Span),
-    /// When it takes longer than this many per mille of the latest reads. Until there are enough of those, after half the request timeout.
+    /// The extra replica is queried once the read has taken longer than this quantile of recent
+    /// read latencies. The quantile is given in thousandths. Until there are enough samples, the
+    /// threshold is half the request timeout.
     Percentile(u32),
 }
 
-/// A replica whose records are restored from a backup.
+/// A scheduled restore of a replica's records from a backup.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Restore {
-    /// When the backup is taken, counted from the beginning of the run.
+    /// The time at which the backup is taken, measured from the start of the run.
     pub backup: Span,
-    /// When it takes the place of what the replica has by then.
+    /// The time at which the backup replaces the replica's records.
     pub at: Span,
-    /// The replica.
+    /// The replica to restore.
     pub node: NodeId,
 }
 
-/// A bug that is there on purpose, for proving that checkers find it. **For tests only.**
+/// A deliberate bug, used to prove that the checkers detect it. **For tests only.**
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Planted {
@@ -142,31 +150,31 @@ pub enum Planted {
     AcknowledgeBeforeDurable,
     /// A replica keeps its actor identifier when it restarts, so it can use a dot twice.
     ReuseDots,
-    /// Half of the replicas count as a quorum: a read can miss a write.
+    /// Half of the replicas count as a quorum, so a read can miss a write.
     HalfIsQuorum,
-    /// Reads ask the new replicas of a key before these have its records.
+    /// Reads query a key's new replicas before those replicas have copied the key's records.
     MoveBeforeCopied,
-    /// Replicas answer coordinators that still use an earlier ring.
+    /// Replicas serve coordinators that still use an earlier ring.
     ServeEarlierEpochs,
-    /// A read that repairs before it answers does not wait for the repair.
+    /// A read with blocking repair responds without waiting for the repair.
     AnswerBeforeRepaired,
-    /// Read repair sends the first answer instead of what all add up to.
+    /// Read repair sends the first response instead of the merged record.
     RepairWithFirstAnswer,
-    /// A replica removes tombstones at once, whatever the grace period.
+    /// A replica removes tombstones immediately, ignoring the grace period.
     ReapAtOnce,
     /// Neither reads nor anti-entropy send tombstones.
     ForgetTombstones,
-    /// Anti-entropy passes over every second bucket of a segment.
+    /// Anti-entropy skips every second bucket of a segment.
     SkipBuckets,
-    /// A hint is dropped when it is sent, and not when its replica has it.
+    /// A hint is dropped as soon as it is sent, instead of after the target replica has stored it.
     DropHintsWhenSent,
-    /// A write replaces nothing that its client has read.
+    /// A write does not replace the versions that its client has read.
     IgnoreContexts,
-    /// Digests are those of the latest timestamp, and not of the record.
+    /// Digests cover only the latest timestamp instead of the whole record.
     DigestTimes,
 }
 
-/// The settings of a whole cluster, from which each node's [`Config`] is made.
+/// The settings of a whole cluster, from which each node's [`Config`] is built.
 ///
 /// ```
 /// use seedbed_protocols::kv::Level;
@@ -182,75 +190,94 @@ pub enum Planted {
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// The site of each replica, by number. Replicas are the first nodes of the world.
+    /// The site of each replica, indexed by node number. Replicas are the first nodes of the world.
     pub sites: Vec<u32>,
-    /// How many replicas each key has (n), in all sites together. Default: 3.
+    /// The number of replicas of each key (n), across all sites. Default: 3.
     pub copies: u32,
-    /// How many tokens each replica has on the ring. Default: 8.
+    /// The number of tokens that each replica has on the ring. Default: 8.
     pub virtual_nodes: u32,
-    /// How many replicas must answer a read (r), unless the request says otherwise. Default: a quorum.
+    /// The number of replicas that must respond to a read (r), unless the request overrides it.
+    /// Default: a quorum.
     pub read: Level,
-    /// How many replicas must acknowledge a write (w), unless the request says otherwise. Default: a quorum.
+    /// The number of replicas that must acknowledge a write (w), unless the request overrides it.
+    /// Default: a quorum.
     pub write: Level,
-    /// Which node coordinates requests. Default: a replica.
+    /// The node that coordinates requests. Default: a replica.
     pub coordination: Coordination,
-    /// What happens to concurrent writes. Default: siblings.
+    /// The policy for resolving concurrent writes. Default: siblings.
     pub conflicts: Conflicts,
-    /// When reads repair stale replicas. Default: asynchronously.
+    /// The read repair mode. Default: asynchronous.
     pub read_repair: ReadRepair,
-    /// Which replicas reads ask. Default: all.
+    /// The replicas that a read queries. Default: all.
     pub reads_ask: ReadsAsk,
-    /// Whether only one replica sends the record, and the others a digest of it. Default: no.
+    /// Whether only one replica sends the record, while the others send a digest of it. Default:
+    /// `false`.
     pub digests: bool,
-    /// When a read that asks only enough replicas asks one more. Default: never.
+    /// The policy for querying one extra replica when a read queries only the required number.
+    /// Default: never.
     pub speculative_retry: Speculation,
-    /// What happens to writes for unreachable replicas. Default: nothing.
+    /// The policy for writes to unreachable replicas. Default: no hints.
     pub hints: Hints,
-    /// How long a coordinator waits for a replica before it turns to another node, where it may. Default: 100 ms.
+    /// The time that a coordinator waits for a replica before trying a fallback node, if fallbacks
+    /// are allowed. Default: 100 ms.
     pub fallback_after: Span,
-    /// How often a replica tries to hand its hints over. Default: 500 ms.
+    /// The interval between a replica's attempts to hand off its hints. Default: 500 ms.
     pub handoff_every: Span,
-    /// How many hints it sends each time; `None`: all. Default: all.
+    /// The maximum number of hints sent in each handoff attempt, or `None` for no limit. Default:
+    /// `None`.
     pub handoff_max: Option<u32>,
-    /// How long after a replica has failed new hints are stored for it; `None`: for ever, which is the default. (Cassandra: three hours.)
+    /// The length of time for which new hints are stored for a replica after it fails, or `None`
+    /// for no limit. Default: `None`. Cassandra uses three hours.
     pub hint_window: Option<Span>,
-    /// How many hints a node keeps at the most; `None`: any number, which is the default.
+    /// The maximum number of hints that a node keeps, or `None` for no limit. Default: `None`.
     pub hints_max: Option<u32>,
-    /// How often replicas tell each other who is up; `None`: never, which is the default. (Cassandra: every second.)
+    /// The interval at which replicas gossip about which replicas are up, or `None` to disable
+    /// gossip. Default: `None`. Cassandra gossips every second.
     pub gossip_every: Option<Span>,
-    /// From which phi on a silent replica counts as down, where they do. Default: 8.
+    /// The phi threshold at which a silent replica is considered down, if gossip is enabled.
+    /// Default: 8.
     pub phi: u32,
-    /// How often a replica compares its hash trees with those of its peers; `None`: never. Default: every second.
+    /// The interval at which a replica compares its hash trees with those of its peers, or `None`
+    /// to disable periodic anti-entropy. Default: 1 s.
     pub anti_entropy_every: Option<Span>,
-    /// How long a tombstone is kept; with sloppy quorums, also until all replicas have it. `None`: longer than any run. Default: `None`. (Cassandra keeps them for ten days.)
+    /// The time for which a tombstone is kept, or `None` to keep it for the whole run. With sloppy
+    /// quorums, a tombstone is also kept until all replicas have it. Default: `None`. Cassandra
+    /// keeps tombstones for ten days.
     pub tombstone_grace: Option<Span>,
-    /// How long a coordinator waits for replicas. Default: 500 ms.
+    /// The time that a coordinator waits for replicas to respond. Default: 500 ms.
     pub request_timeout: Span,
-    /// How long a client waits for an answer. Default: 1 s.
+    /// The time that a client waits for a response. Default: 1 s.
     pub client_timeout: Span,
-    /// How long a client waits before it sends a request to another coordinator; `None`: it does not. Default: 250 ms.
+    /// The time that a client waits before retrying a request with another coordinator, or `None`
+    /// to disable retries. Default: 250 ms.
     pub retry_after: Option<Span>,
-    /// Whether increments and appends are retried too. A retry can then apply them twice. Default: no.
+    /// Whether increments and appends are also retried, in which case they may be applied twice.
+    /// Default: `false`.
     pub retry_updates: bool,
-    /// How many siblings a key may have; with each write that leaves it more, its coordinator warns. Default: 25. (Riak: 25.)
+    /// The number of siblings above which the coordinator issues a warning on each write to a key.
+    /// Default: 25, as in Riak.
     pub siblings_warning: u32,
-    /// How many siblings a key may have; a write that would add one more fails. `None`: any number, which is the default. (Riak: 100.)
+    /// The maximum number of siblings per key, or `None` for no limit. A write that would exceed
+    /// the limit fails. Default: `None`. Riak uses 100.
     pub siblings_max: Option<u32>,
-    /// How many replicas a causal context names; those with the oldest writes are pruned. `None`: all, which is the default. (Riak: 50.)
+    /// The maximum number of replicas in a causal context, or `None` for no limit. The replicas
+    /// with the oldest writes are pruned. Default: `None`. Riak uses 50.
     pub context_max: Option<u32>,
-    /// Whether each site is a cluster with a ring of its own, which sends its writes to the others. Default: no.
+    /// Whether each site is a separate cluster with its own ring, which forwards its writes to the
+    /// other clusters. Default: `false`.
     pub cluster_per_site: bool,
-    /// Replicas that join and leave, in this order. Default: none.
+    /// The membership changes, in the order in which they occur. Default: none.
     pub changes: Vec<Change>,
-    /// Replicas that are restored from a backup. Default: none.
+    /// The scheduled restores from backups. Default: none.
     pub restores: Vec<Restore>,
-    /// A bug for tests.
+    /// The planted bug, for tests only.
     #[doc(hidden)]
     pub planted: Planted,
 }
 
 impl Settings {
-    /// The defaults, for replicas on the first `replicas` nodes of the world, all in one site.
+    /// Returns the default settings for a single-site cluster on the first `replicas` nodes of the
+    /// world.
     pub fn new(replicas: u32) -> Self {
         Self {
             sites: vec![0; replicas as usize],
@@ -288,20 +315,21 @@ impl Settings {
         }
     }
 
-    /// Whether replicas can tell which of two records is newer.
+    /// Returns whether replicas can determine which of two records is newer.
     pub(super) fn can_repair(&self) -> bool {
         self.conflicts != Conflicts::LastReceived
     }
 
-    /// Whether a hint counts towards a write at this level.
+    /// Returns whether a hint counts as an acknowledgement for a write at this consistency level.
     pub(super) fn counts_hints(&self, level: Level) -> bool {
         self.hints == Hints::Sloppy || self.hints == Hints::Strict && level == Level::Any
     }
 
-    /// How long periodic anti-entropy takes to compare every replica with all of its peers; `None` if there is none.
+    /// Returns the time that periodic anti-entropy takes to compare every replica with all of its
+    /// peers, or `None` if it is disabled.
     pub fn anti_entropy_round(&self) -> Option<Span> {
         let every = self.anti_entropy_every.filter(|_| self.can_repair())?;
-        // Replicas that take turns are out of step after a restart.
+        // Replicas that contact their peers in rotation can be out of step after a restart.
         let periods = if self.repairs_in_turn() {
             self.sites.len().saturating_sub(1)
         } else {
@@ -310,33 +338,35 @@ impl Settings {
         Some(every.saturating_mul(periods as u64))
     }
 
-    /// Whether a replica contacts just one peer in each period. With up to three replicas, that already compares every pair.
+    /// Returns whether a replica contacts only one peer per period. With up to three replicas, that
+    /// is enough to compare every pair.
     pub(super) fn repairs_in_turn(&self) -> bool {
         self.sites.len() <= 3
     }
 
-    /// The rings on which keys have their places.
+    /// Returns the rings that assign keys to replicas.
     pub fn clusters(&self) -> Clusters {
         self.clusters_with(&Extensions::default())
     }
 
-    /// The same, with further settings.
+    /// Returns the rings that assign keys to replicas, taking `extensions` into account.
     ///
     /// # Panics
-    /// If keys would be left without a replica: see [`copy_counts`](Self::copy_counts).
+    /// Panics if any key would be left without a replica. See [`copy_counts`](Self::copy_counts).
     pub fn clusters_with(&self, extensions: &Extensions) -> Clusters {
         Clusters::new(self, extensions)
     }
 
-    /// What the nodes of the cluster are made from.
+    /// Returns a factory for the configurations of the cluster's nodes.
     pub fn nodes(self) -> Nodes {
         self.nodes_with(&Extensions::default())
     }
 
-    /// The same, with further settings.
+    /// Returns a factory for the configurations of the cluster's nodes, taking `extensions` into
+    /// account.
     ///
     /// # Panics
-    /// If keys would be left without a replica: see [`copy_counts`](Self::copy_counts).
+    /// Panics if any key would be left without a replica. See [`copy_counts`](Self::copy_counts).
     pub fn nodes_with(self, extensions: &Extensions) -> Nodes {
         Nodes {
             clusters: Arc::new(self.clusters_with(extensions)),
@@ -344,13 +374,14 @@ impl Settings {
         }
     }
 
-    /// The site of a replica.
+    /// Returns the site of a replica.
     pub fn site_of(&self, replica: NodeId) -> u32 {
         self.sites[replica.index()]
     }
 }
 
-/// Makes the configurations of a cluster's nodes, which share its settings and the places of keys.
+/// A factory for the configurations of a cluster's nodes, which share the same settings and key
+/// placement.
 #[derive(Clone, Debug)]
 pub struct Nodes {
     settings: Arc<Settings>,
@@ -358,7 +389,8 @@ pub struct Nodes {
 }
 
 impl Nodes {
-    /// The configuration of a replica with this engine, or this engine and its settings.
+    /// Returns the configuration of a replica. `storage` is an engine, optionally with its
+    /// settings.
     pub fn replica(&self, storage: impl Into<EngineSetup>) -> Config {
         Config::Replica(ReplicaConfig {
             settings: Arc::clone(&self.settings),
@@ -367,7 +399,7 @@ impl Nodes {
         })
     }
 
-    /// The configuration of a client in a site.
+    /// Returns the configuration of a client in the given site.
     pub fn client(&self, site: u32) -> Config {
         Config::Client(ClientConfig {
             settings: Arc::clone(&self.settings),
@@ -377,12 +409,12 @@ impl Nodes {
     }
 }
 
-/// The configuration of a node, made by [`Nodes`].
+/// The configuration of a node, created by [`Nodes`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Config {
-    /// A replica.
+    /// The node is a replica.
     Replica(ReplicaConfig),
-    /// A client.
+    /// The node is a client.
     Client(ClientConfig),
 }
 
@@ -391,9 +423,9 @@ pub enum Config {
 pub struct ReplicaConfig {
     /// The settings of the cluster.
     pub settings: Arc<Settings>,
-    /// The rings on which keys have their places.
+    /// The rings that assign keys to replicas.
     pub clusters: Arc<Clusters>,
-    /// The storage engine, and how it is used.
+    /// The storage engine and its settings.
     pub storage: Arc<EngineSetup>,
 }
 
@@ -402,7 +434,7 @@ pub struct ReplicaConfig {
 pub struct ClientConfig {
     /// The settings of the cluster.
     pub settings: Arc<Settings>,
-    /// The rings on which keys have their places.
+    /// The rings that assign keys to replicas.
     pub clusters: Arc<Clusters>,
     /// The client's site.
     pub site: u32,

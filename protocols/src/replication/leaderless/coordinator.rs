@@ -1,4 +1,5 @@
-//! Coordinating requests: sending them to the replicas of a key, and waiting for as many answers as the level asks for.
+//! The coordinator, which sends each request to the replicas of its key and waits for as many
+//! responses as the level requires.
 //!
 //! ```text
 //!   begin ──► every replica of the key ──► answers ──► level met: the caller is answered
@@ -6,8 +7,9 @@
 //!                └───────────────────────────────────────────────────► all answered, or timeout: repair, outcome
 //! ```
 //!
-//! Clients and replicas both coordinate. What a node sends to itself does not pass the network: its role takes it from
-//! [`Coordinator::to_self`]. Whom reads ask, and for what, is told in `reads.rs`.
+//! Both clients and replicas act as coordinators. Messages that a node sends to itself bypass the
+//! network, and the client or replica reads them from [`Coordinator::to_self`]. `reads.rs` chooses
+//! which replicas a read queries and what it requests from them.
 
 use std::borrow::Cow;
 use std::collections::{BTreeSet, VecDeque};
@@ -27,94 +29,97 @@ use super::rings::{RingEpoch, Rings, replicas_on};
 use crate::kv::{CausalContext, Content, Level};
 use crate::replication::log::Call;
 
-/// The most requests that one handler finishes: the read and the write of a compare-and-set.
+/// The maximum number of requests that one handler can finish. The worst case is a compare-and-set,
+/// which consists of a read and a write.
 const FINISHED_MAX: usize = 2;
 
-/// Who waits for a request.
+/// The client that is waiting for a request's result.
 #[derive(Clone, Debug)]
 pub(super) struct Caller {
     pub(super) client: NodeId,
     pub(super) call: Call,
-    /// The update that depends on what this read returns.
+    /// The follow-up update, which depends on the result of this read.
     pub(super) then: Option<Arc<Coordinate>>,
 }
 
-/// What a caller is told.
+/// The result of a request, addressed to its caller.
 #[derive(Clone, Debug)]
 pub(super) struct Answer {
     pub(super) caller: Caller,
     pub(super) result: Result<(Option<Bytes>, CausalContext), Reason>,
 }
 
-/// What a request is about.
+/// A read or a write to be coordinated.
 #[derive(Clone, Debug)]
 pub(super) struct Task {
     pub(super) caller: Caller,
     pub(super) key: Bytes,
     pub(super) level: Level,
-    /// The record to store; `None`: it is a read.
+    /// The record to store, or `None` for a read.
     pub(super) write: Option<Record>,
 }
 
-/// What a node has answered.
+/// A replica's response to a read or a write.
 #[derive(Clone, Debug)]
 pub(super) enum Response {
-    /// It has stored the record.
+    /// The replica has stored the record.
     Stored,
-    /// It has this record.
+    /// The replica's record.
     Record(Record),
-    /// The record that it has is the one with this digest.
+    /// The digest of the replica's record.
     Digest(u64),
 }
 
-/// A node that was asked.
+/// A node that has been contacted for a request.
 #[derive(Clone, Debug)]
 pub(super) struct Asked {
     pub(super) node: NodeId,
-    /// The replica that it stands in for: itself, if it is one.
+    /// The replica on whose behalf the node responds. This is the node itself if it is a replica of
+    /// the key.
     pub(super) replica: NodeId,
     pub(super) answered_at: Option<LocalInstant>,
     pub(super) record: Option<Record>,
-    /// Of a record that has not been compared yet.
+    /// The digest that the node returned, if its record has not been compared yet.
     pub(super) digest: Option<u64>,
-    /// Whether it is asked for its record, and not for a digest.
+    /// Whether the node was asked for its full record rather than a digest.
     pub(super) sends_record: bool,
-    /// Whether it is known to have the record that the caller gets.
+    /// Whether the node is known to have the record that is returned to the caller.
     pub(super) is_current: bool,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Stage {
-    /// Too few have answered.
+    /// Not enough replicas have responded yet.
     Waiting,
-    /// A blocking repair is under way.
+    /// A blocking read repair is in progress.
     Repairing,
-    /// The caller has its answer.
+    /// The caller has been sent its response.
     Answered,
 }
 
 #[derive(Clone, Debug)]
 pub(super) struct Request {
     pub(super) number: u64,
-    /// Of its key.
+    /// The ring segment that contains the key.
     segment: Segment,
     pub(super) task: Task,
     pub(super) asked: Vec<Asked>,
     began_at: LocalInstant,
     met_at: Option<LocalInstant>,
     pub(super) stage: Stage,
-    /// What a blocking repair stores, and the caller then gets. A newer record that arrives meanwhile may be on one
-    /// replica only, so it must not take its place.
+    /// The record that a blocking repair stores and then returns to the caller. It must not be
+    /// replaced by a newer record that arrives during the repair, because the newer record may be
+    /// on only one replica.
     pub(super) repaired: Option<Record>,
-    /// Whether one more replica is asked because others are slow.
+    /// Whether an extra replica is being queried because the others are slow.
     pub(super) is_late: bool,
     expires: TimerHandle,
-    /// The others that may still fire.
+    /// The request's pending timers, other than the expiry timer.
     pub(super) timers: Vec<TimerHandle>,
 }
 
 impl Request {
-    /// What a read sends to replicas with an older record than this one.
+    /// Returns the record that read repair sends to replicas whose record is older than `newest`.
     fn repair(&self, newest: &Record, settings: &Settings) -> Record {
         let mut records = self.asked.iter().filter_map(|it| it.record.as_ref());
         match (settings.planted, records.next()) {
@@ -123,11 +128,11 @@ impl Request {
         }
     }
 
-    /// What the answers to a read add up to.
+    /// Merges the records that a read has received.
     pub(super) fn merged(&self, conflicts: Conflicts) -> Record {
         let mut records = self.asked.iter().filter_map(|it| it.record.as_ref());
         let mut merged = records.next().cloned().unwrap_or_default();
-        // Most are equal.
+        // Most records are equal and need no merging.
         for record in records {
             if *record != merged {
                 merged.merge(record, conflicts);
@@ -137,33 +142,34 @@ impl Request {
     }
 }
 
-/// What a node coordinates.
+/// The state of the requests that a node coordinates.
 #[derive(Clone, Debug)]
 pub(super) struct Coordinator {
     pub(super) settings: Arc<Settings>,
     pub(super) rings: Arc<Rings>,
-    /// The step that the ring has taken, as far as this node knows.
+    /// The latest ring epoch known to this node.
     pub(super) epoch: RingEpoch,
     pub(super) id: NodeId,
     pub(super) site: u32,
     pub(super) requests: Vec<Request>,
     last_number: u64,
-    /// Replicas that seem to be down: nobody waits for them.
+    /// The replicas that appear to be down. Requests do not wait for them.
     pub(super) down: BTreeSet<NodeId>,
-    /// How long the latest reads took, newest first, if that matters.
+    /// The latencies of recent reads, newest first. They are recorded only if needed.
     pub(super) latencies: VecDeque<Span>,
-    /// Messages to this node itself.
+    /// The messages that this node has sent to itself.
     pub(super) to_self: VecDeque<Message>,
-    /// The latest requests that are over, oldest first. Only [observers](super::progress) read them.
+    /// The most recently finished requests, oldest first. Only [observers](super::progress) read
+    /// them.
     pub(super) finished: VecDeque<Request>,
 }
 
-/// A request that is over.
+/// The result of finishing a request.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Finished {
-    /// The answer, if the caller has none yet.
+    /// The response for the caller, if it has not received one yet.
     pub(super) answer: Option<Answer>,
-    /// Replicas that have not acknowledged a write, with its key and record.
+    /// The replicas that did not acknowledge a write, each with the key and the record.
     pub(super) missed: Vec<(NodeId, Bytes, Record)>,
 }
 
@@ -181,7 +187,7 @@ impl Coordinator {
             id: cx.node(),
             site,
             requests: Vec::new(),
-            // Answers to an earlier life of this node must not match a request of this one.
+            // Responses to an earlier incarnation of this node must not match a new request.
             last_number: cx.random().next_u64() >> 1,
             down: BTreeSet::new(),
             latencies: VecDeque::new(),
@@ -201,10 +207,10 @@ impl Coordinator {
         }
     }
 
-    /// Whether enough replicas seem to be up for a request.
+    /// Returns whether enough replicas appear to be up to satisfy a request.
     pub(super) fn can_be_met(&self, request: &Coordinate) -> bool {
         let (is_read, level) = (request.operation.is_read(), request.level);
-        // Other nodes can stand in for the replicas of a write.
+        // For a write, other nodes can stand in for the replicas.
         if self.down.is_empty() || !is_read && self.settings.counts_hints(level) {
             return true;
         }
@@ -251,13 +257,13 @@ impl Coordinator {
         }
     }
 
-    /// The rings on which a request needs enough answers.
+    /// Returns the rings that a request uses. The request needs enough responses on each of them.
     fn request_rings(&self, index: usize) -> &[Ring] {
         let request = &self.requests[index];
         self.rings_of(request.task.write.is_none() && request.stage != Stage::Repairing)
     }
 
-    /// The rings of reads, or those of writes.
+    /// Returns the rings used for reads if `is_read` is true, and otherwise those used for writes.
     fn rings_of(&self, is_read: bool) -> &[Ring] {
         match is_read {
             true => std::slice::from_ref(self.rings.of_reads(self.epoch)),
@@ -265,12 +271,12 @@ impl Coordinator {
         }
     }
 
-    /// The replicas on these rings.
+    /// Returns the replicas of a request's key on the rings that the request uses.
     pub(super) fn replicas(&self, index: usize) -> Cow<'_, [NodeId]> {
         replicas_on(self.request_rings(index), self.requests[index].segment)
     }
 
-    /// Asks the replicas that were not asked yet.
+    /// Sends a request to the replicas that have not been contacted yet.
     fn ask_others(&mut self, index: usize, cx: &mut Cx<'_>) {
         let targets = self.targets(index).into_owned();
         self.requests[index].asked.reserve(targets.len());
@@ -282,7 +288,8 @@ impl Coordinator {
         }
     }
 
-    /// The ring has taken a step. Replicas refuse what was sent by an earlier ring, so all that has no answer yet is sent again.
+    /// Advances to a new ring epoch. Replicas reject messages from an earlier epoch, so all
+    /// unanswered messages are resent.
     pub(super) fn learn(&mut self, epoch: RingEpoch, cx: &mut Cx<'_>) {
         if epoch <= self.epoch {
             return;
@@ -317,15 +324,17 @@ impl Coordinator {
             answered_at: None,
             record: None,
             digest: None,
-            // One replica sends the record, and so does whoever is asked because others are slow.
+            // The first replica sends the full record, as does any replica that is queried because
+            // the others are slow.
             sends_record: !self.settings.digests || asked.is_empty() || is_late,
             is_current: false,
         });
-        // Who seems to be down is not waited for. It may have come back, though.
+        // Requests do not wait for a replica that appears to be down, but still contact it in case
+        // it has recovered.
         self.send_task(index, (node, replica), cx);
     }
 
-    /// Sends a node what it is to do for a request.
+    /// Sends a node the message that asks it to perform its part of a request.
     pub(super) fn send_task(
         &mut self,
         index: usize,
@@ -360,14 +369,16 @@ impl Coordinator {
         self.send(node, message, cx);
     }
 
-    /// Replicas that have not answered may be unreachable: the next nodes of the ring stand in for them.
+    /// Handles the fallback timer. Replicas that have not responded may be unreachable, so the next
+    /// nodes on the ring stand in for them.
     pub(super) fn on_fallback(&mut self, number: u64, cx: &mut Cx<'_>) {
         if let Some(index) = self.position(number) {
             self.stand_in(index, |it| it.answered_at.is_none(), cx);
         }
     }
 
-    /// Asks a fallback for each replica for which `is_silent` holds, unless one was asked already.
+    /// Contacts a fallback node for each replica that satisfies `is_silent` and does not have a
+    /// fallback yet.
     fn stand_in(&mut self, index: usize, is_silent: impl Fn(&Asked) -> bool, cx: &mut Cx<'_>) {
         let request = &self.requests[index];
         let asked = || request.asked.iter();
@@ -379,7 +390,8 @@ impl Coordinator {
         }
         let is_free =
             |node: &NodeId| !self.down.contains(node) && asked().all(|it| it.node != *node);
-        // One hint is enough for level `any`, and a coordinator that has a disk knows that it is up itself.
+        // One hint is enough for level `any`. A coordinator with a disk can keep the hint itself,
+        // since it is certainly up.
         let keeps_hint = request.task.level == Level::Any
             && request.task.write.is_some()
             && request.stage == Stage::Waiting
@@ -399,14 +411,14 @@ impl Coordinator {
         self.requests.iter().position(|it| it.number == number)
     }
 
-    /// A node has answered.
+    /// Handles a node's response.
     pub(super) fn on_answer(
         &mut self,
         number: u64,
         (from, response): (NodeId, Response),
         cx: &mut Cx<'_>,
     ) -> Finished {
-        // An answer to a request that is over, or to an earlier life of this node.
+        // Ignore responses to finished requests and to earlier incarnations of this node.
         let Some(index) = self.position(number) else {
             return Finished::default();
         };
@@ -418,7 +430,7 @@ impl Coordinator {
         match response {
             Response::Stored => asked.is_current = true,
             Response::Record(record) => asked.record = Some(record),
-            // It has been asked for its record meanwhile.
+            // The digest is obsolete, because the node has since been asked for its full record.
             Response::Digest(_) if asked.sends_record => return Finished::default(),
             Response::Digest(digest) => asked.digest = Some(digest),
         }
@@ -452,14 +464,15 @@ impl Coordinator {
         finished
     }
 
-    /// Whether the nodes for which `counts` holds are enough for the level of a request.
+    /// Returns whether the nodes that satisfy `counts` are enough to meet a request's level.
     pub(super) fn is_met(&self, index: usize, counts: impl Fn(&Asked) -> bool) -> bool {
         let asked = &self.requests[index].asked;
         let counts = |replica| asked.iter().any(|it| it.replica == replica && counts(it));
         self.are_enough(index, counts)
     }
 
-    /// Whether the replicas for which `has_answered` holds are enough for the level of a request.
+    /// Returns whether the replicas that satisfy `has_answered` are enough to meet a request's
+    /// level.
     pub(super) fn are_enough(&self, index: usize, has_answered: impl Fn(NodeId) -> bool) -> bool {
         let request = &self.requests[index];
         let mut rings = self.request_rings(index).iter();
@@ -470,14 +483,15 @@ impl Coordinator {
         })
     }
 
-    /// Enough nodes have answered.
+    /// Responds to the caller, or starts a blocking repair, once enough nodes have responded.
     fn meet(&mut self, index: usize, cx: &mut Cx<'_>) -> Option<Answer> {
         let is_read = self.requests[index].task.write.is_none();
         let is_blocking = self.settings.read_repair == ReadRepair::Blocking;
         if !is_read || !is_blocking || !self.settings.can_repair() {
             return Some(self.answer(index));
         }
-        // A later read must not return an older value, so a quorum stores this one before the client learns of it.
+        // A later read must not return an older value, so a quorum must store this value before the
+        // client sees it.
         let merged = self.requests[index].merged(self.settings.conflicts);
         let request = &mut self.requests[index];
         request.stage = Stage::Repairing;
@@ -495,7 +509,8 @@ impl Coordinator {
         for asked in stale {
             self.send_task(index, asked, cx);
         }
-        // While the ring changes, the replicas that are not read yet must have it too.
+        // During a ring change, the replicas that do not serve reads yet must also store the
+        // record.
         self.ask_others(index, cx);
         let is_hasty = self.settings.planted == Planted::AnswerBeforeRepaired;
         is_hasty.then(|| self.answer(index))
@@ -508,7 +523,8 @@ impl Coordinator {
         let request = &mut self.requests[index];
         request.stage = Stage::Answered;
         let is_read = request.task.write.is_none();
-        // The client has not seen what was there beside its write, so its next write must not replace that.
+        // The client has not seen the values that are concurrent with its write, so its next write
+        // must not replace them.
         let context = match is_read || record.is_one_value() {
             true => record.context(&self.settings),
             false => CausalContext::default(),
@@ -523,7 +539,7 @@ impl Coordinator {
         }
     }
 
-    /// Time is up for a request.
+    /// Handles a request's timeout.
     pub(super) fn on_expired(&mut self, number: u64, cx: &mut Cx<'_>) -> Finished {
         let Some(index) = self.position(number) else {
             return Finished::default();
@@ -538,7 +554,8 @@ impl Coordinator {
         Finished { answer, ..finished }
     }
 
-    /// A request is over: repairs replicas that returned an older record, and tells how it went.
+    /// Finishes a request by repairing the replicas that returned a stale record and reporting the
+    /// outcome.
     fn finish(&mut self, index: usize, cx: &mut Cx<'_>) -> Finished {
         let request = self.requests.swap_remove(index);
         let settings = Arc::clone(&self.settings);

@@ -1,8 +1,9 @@
-//! Further settings of a cluster: copies for each site, planned maintenance, and the source of timestamps.
+//! Additional cluster settings: per-site replication factors, scheduled maintenance, and the source
+//! of timestamps.
 
 use seedbed_sim::{NodeId, Span};
 
-/// Settings that complement [`Settings`](super::Settings). The default changes nothing.
+/// Settings that supplement [`Settings`](super::Settings). The default value has no effect.
 ///
 /// ```
 /// use seedbed_protocols::replication::leaderless::{Extensions, Replication, Settings};
@@ -16,32 +17,35 @@ use seedbed_sim::{NodeId, Span};
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Extensions {
-    /// The number of copies in each site, and changes to the number of copies. Default: [`copies`](super::Settings::copies) throughout.
+    /// The number of copies in each site, and scheduled changes to the number of copies. Default:
+    /// [`copies`](super::Settings::copies) for the whole run.
     pub replication: Vec<Replication>,
-    /// Repairs at chosen times, in addition to periodic anti-entropy.
+    /// Scheduled repairs, which run in addition to periodic anti-entropy.
     pub repairs: Vec<Maintenance>,
-    /// Times at which replicas remove the keys that they no longer replicate.
+    /// Scheduled cleanups, in which replicas remove the keys that they no longer replicate.
     pub cleanups: Vec<Maintenance>,
-    /// The clock that stamps writes, with last-write-wins.
+    /// The clock that timestamps writes under last-write-wins.
     pub timestamps: Timestamps,
 }
 
 /// A replication factor.
 ///
-/// Once one entry has a site, sites without an entry have no copies. Entries with the same time take effect together. A change moves no data.
+/// If any entry specifies a site, sites without an entry hold no copies. Entries with the same time
+/// take effect together. Changing the factor does not move any data.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Replication {
-    /// When it takes effect, counted from the start of the run; zero for the initial factor.
+    /// The time at which the factor takes effect, measured from the start of the run. This is zero
+    /// for the initial factor.
     pub at: Span,
-    /// The site; `None` for the total over all sites.
+    /// The site to which the factor applies, or `None` if it is the total across all sites.
     pub site: Option<u32>,
-    /// How many replicas hold each key.
+    /// The number of replicas that hold each key.
     pub copies: u32,
 }
 
 impl Replication {
-    /// A factor that applies from the start.
+    /// Creates a replication factor that applies from the start of the run.
     pub const fn new(site: Option<u32>, copies: u32) -> Self {
         Self {
             at: Span::ZERO,
@@ -50,25 +54,26 @@ impl Replication {
         }
     }
 
-    /// The same factor from a later time on.
+    /// Returns a copy of this factor that takes effect at `at`.
     #[must_use]
     pub const fn starting_at(self, at: Span) -> Self {
         Self { at, ..self }
     }
 }
 
-/// A command that an operator runs at a chosen time. A replica that is down at that time skips it.
+/// An operator command scheduled for a given time. A replica that is down at that time skips the
+/// command.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Maintenance {
-    /// When, counted from the start of the run.
+    /// The time at which the command runs, measured from the start of the run.
     pub at: Span,
-    /// The replica that runs it; `None` for every replica.
+    /// The replica that runs the command, or `None` for every replica.
     pub node: Option<NodeId>,
 }
 
 impl Maintenance {
-    /// A command for one replica, or for all.
+    /// Creates a command for one replica, or for all replicas if `node` is `None`.
     pub const fn new(at: Span, node: Option<NodeId>) -> Self {
         Self { at, node }
     }
@@ -78,15 +83,15 @@ impl Maintenance {
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 #[non_exhaustive]
 pub enum Timestamps {
-    /// That of the node that coordinates the write.
+    /// The clock of the node that coordinates the write.
     #[default]
     Coordinator,
-    /// That of the client. A retry keeps its timestamp.
+    /// The client's clock. A retry keeps the original timestamp.
     Client,
 }
 
 impl Timestamps {
-    /// All values, by their names in files.
+    /// All variants, with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] =
         &[("coordinator", Self::Coordinator), ("client", Self::Client)];
 }

@@ -1,25 +1,31 @@
-//! Failure detection by gossip: replicas tell each other who is up.
+//! Failure detection by gossip, in which replicas tell each other which replicas are up.
 //!
 //! ```text
-//!   n0 ──n0: 17, n1: 41, n2: 9──► n2, drawn at random
+//!   n0 ──n0: 17, n1: 41, n2: 9──► n2, chosen at random
 //! ```
 //!
-//! Each replica has a *heartbeat*, a number that grows, and sends the highest one that it has heard of each replica to another one every
-//! now and then. So it need not hear a replica itself to know that it is up. How long a heartbeat may take to grow is learned from how long
-//! it has taken on average: news by gossip come irregularly, nearly as in a Poisson process, where a silence of phi · ln 10 averages is
-//! one that happens once in 10^phi times. After that the replica counts as down. Cassandra decides so too, and also at a phi of 8.
+//! Each replica has a *heartbeat*, which is an increasing number. Periodically, a replica sends a
+//! peer the highest heartbeat that it has seen for every replica. A replica can therefore learn
+//! that another is up without direct contact. The timeout is derived from the mean interval between
+//! increases of the heartbeat. Gossip arrives irregularly, approximately as a Poisson process. In
+//! such a process, a silence that lasts phi · ln 10 times the mean interval has a probability of 1
+//! in 10^phi. After such a silence, the replica is considered down. Cassandra uses the same rule,
+//! also with a phi of 8.
 //!
-//! What follows from that:
+//! Failure detection has these effects:
 //!
-//! - A coordinator that can't reach its level fails at once, with *unavailable* instead of a timeout, and the write has no effect.
-//! - Reads that ask only enough replicas ask those that are up.
-//! - With sloppy quorums, another node stands in for a replica that is down from the beginning.
-//! - The hint window counts from a replica's last heartbeat.
+//! - A coordinator that cannot meet the required level fails immediately with *unavailable* instead
+//!   of timing out, and the write has no effect.
+//! - Reads that query only the required number of replicas choose replicas that are up.
+//! - With sloppy quorums, another node immediately stands in for a replica that is down.
+//! - The hint window is measured from a replica's last heartbeat.
 //!
-//! A replica may be taken for down and be up, and the other way round. Neither is dangerous: quorums decide, whoever is thought to be up.
+//! A replica that is up may be considered down, and vice versa. Neither mistake is unsafe, because
+//! quorums determine the outcome regardless of which replicas are believed to be up.
 //!
-//! Heartbeats begin with the time of a replica's clock, so that it need not remember the last one. Whose clock is set back far while it is
-//! down counts as down until its clock has caught up, as in Cassandra.
+//! A replica initialises its heartbeat from its clock, so it does not need to persist the last
+//! value. As in Cassandra, if the clock is set far back while the replica is down, the replica is
+//! considered down until its clock catches up.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -31,21 +37,22 @@ use super::node::Cx;
 use super::note::Note;
 use super::replica::Replica;
 
-/// What a replica knows of another.
+/// The heartbeat history that a replica keeps for another replica.
 #[derive(Clone, Debug)]
 pub(super) struct Heard {
     heartbeat: u64,
-    /// When the heartbeat last grew.
+    /// The time at which the heartbeat last increased.
     pub(super) at: LocalInstant,
-    /// How long it took to grow, the latest times.
+    /// The most recent intervals between increases of the heartbeat.
     intervals: VecDeque<Span>,
 }
 
-/// From how many intervals the average is taken.
+/// The maximum number of intervals over which the mean is taken.
 const INTERVALS_MAX: usize = 200;
 
 impl Heard {
-    /// Nothing yet. Until it is known better, heartbeats come half as often as they are sent.
+    /// Creates an empty history. Until there are samples, heartbeats are assumed to arrive half as
+    /// often as they are sent.
     fn nothing(now: LocalInstant, every: Span) -> Self {
         Self {
             heartbeat: 0,
@@ -54,7 +61,7 @@ impl Heard {
         }
     }
 
-    /// How long it may be silent.
+    /// Returns the longest silence allowed before the replica is considered down.
     fn patience(&self, phi: u32) -> Span {
         let sum: u128 = self
             .intervals
@@ -62,17 +69,18 @@ impl Heard {
             .map(|it| u128::from(it.as_nanos()))
             .sum();
         let average = sum / self.intervals.len() as u128;
-        // ln 10, in thousandths.
+        // The constant is ln 10, in thousandths.
         let nanos = average * u128::from(phi) * 2_303 / 1_000;
         Span::from_nanos(u64::try_from(nanos).unwrap_or(u64::MAX))
     }
 }
 
-/// What a replica has heard of the others.
+/// The heartbeat histories of the other replicas.
 pub(super) type Rumours = BTreeMap<NodeId, Heard>;
 
 impl Replica {
-    /// Notes who is silent for too long, and tells another replica of all heartbeats.
+    /// Marks replicas that have been silent for too long as down, and sends all known heartbeats to
+    /// another replica.
     pub(super) fn gossip(&mut self, cx: &mut Cx<'_>) {
         let Some(every) = self.config.settings.gossip_every else {
             return;
@@ -104,7 +112,7 @@ impl Replica {
                 continue;
             };
             if *heartbeat > heard.heartbeat {
-                // The first one says nothing of how often they come.
+                // The first heartbeat gives no information about the interval.
                 if heard.heartbeat > 0 {
                     heard.intervals.push_front(now.since(heard.at));
                     heard.intervals.truncate(INTERVALS_MAX);

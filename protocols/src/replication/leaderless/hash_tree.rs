@@ -1,4 +1,4 @@
-//! Hash trees (Merkle trees) over the keys of a replica, kept up to date with each write.
+//! Hash trees (Merkle trees) over a replica's keys, which are updated on each write.
 //!
 //! ```text
 //!   segment of the ring      root = combination of its buckets
@@ -7,8 +7,9 @@
 //!     └── bucket 1 … 15
 //! ```
 //!
-//! Two replicas of a segment hold the same records if their roots are equal. Where roots differ, buckets say which sixteenth of the keys
-//! to compare, so that what is sent depends on how much differs, not on how much there is.
+//! Two replicas of a segment hold the same records if their roots are equal. If the roots differ,
+//! the bucket hashes show which sixteenths of the keys to compare. The amount of data sent
+//! therefore depends on the size of the difference rather than on the size of the data set.
 
 use bytes::Bytes;
 use imbl::OrdMap;
@@ -16,24 +17,24 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::ring::{KeyHash, Segment};
 
-/// Buckets of a segment.
+/// The number of buckets in a segment.
 pub(super) const BUCKETS: u8 = 16;
 
-/// The hashes of all records of a replica. Forks share them.
+/// The hashes of all of a replica's records. Forks of the simulated world share this data.
 #[derive(Clone, Debug, Default)]
 pub(super) struct HashTree {
-    /// Ordered by the hashes of keys, which are quicker to compare than keys.
+    /// The record hashes, ordered by key hash because hashes are faster to compare than keys.
     records: OrdMap<(Segment, KeyHash, Bytes), u64>,
     buckets: OrdMap<Segment, [u64; BUCKETS as usize]>,
 }
 
-/// The bucket of a key. The ring orders keys by the upper bits of the same hash.
+/// Returns the bucket of a key. The ring orders keys by the upper bits of the same hash.
 fn bucket_of(key_hash: KeyHash) -> u8 {
     (key_hash.0 % u64::from(BUCKETS)) as u8
 }
 
 impl HashTree {
-    /// A key has a record with this hash now; `None`: it has none.
+    /// Sets the hash of a key's record, or removes the key if `hash` is `None`.
     pub(super) fn set(
         &mut self,
         (segment, key_hash): (Segment, KeyHash),
@@ -52,7 +53,8 @@ impl HashTree {
     }
 
     pub(super) fn root(&self, segment: Segment) -> u64 {
-        // What a root combines depends on the bucket, so that equal changes in two buckets don't cancel out.
+        // Each bucket's hash is rotated by a different amount, so that equal changes in two buckets
+        // do not cancel out.
         let hashes = (0..).zip(self.buckets(segment));
         hashes.fold(0, |root, (bucket, hash)| root ^ hash.rotate_left(bucket))
     }
@@ -61,7 +63,7 @@ impl HashTree {
         self.buckets.get(&segment).copied().unwrap_or_default()
     }
 
-    /// The keys of a bucket, in order, with the hashes of their records.
+    /// Returns the keys in a bucket, sorted, with the hashes of their records.
     pub(super) fn keys(&self, segment: Segment, bucket: u8) -> Vec<(Bytes, u64)> {
         let of_segment = self.records.range((segment, KeyHash(0), Bytes::new())..);
         let of_segment = of_segment.take_while(|((it, _, _), _)| *it == segment);

@@ -1,15 +1,17 @@
-//! Hinted handoff: a node that stores a write for an unreachable replica hands it over later.
+//! Hinted handoff, in which a node stores a write for an unreachable replica and delivers it later.
 //!
 //! ```text
-//!   coordinator ──store, hint for n2──► n3 ──hand over──► n2 (down)      again after a while
-//!                                       n3 ──hand over──► n2 ──handed over──► n3: the hint goes
+//!   coordinator ──store, hint for n2──► n3 ──hand over──► n2 (down)      retried after a delay
+//!                                       n3 ──hand over──► n2 ──handed over──► n3 deletes the hint
 //! ```
 //!
-//! Hints are durable, and may be handed over more than once, which changes nothing. A stand-in of a sloppy quorum stores the write as its own
-//! record, so that reads can find it. A strict hint has a separate record, which later writes of the key reach only through further hints.
+//! Hints are durable, and delivering a hint more than once is harmless. A stand-in node in a sloppy
+//! quorum stores the write as its own record, so that reads can find it. A strict hint is stored as
+//! a separate record. Later writes to the key update that record only if they also leave a hint.
 //!
-//! A node refuses hints beyond their limit, and hints for a replica that failed longer ago than the hint window. The write is then missing on
-//! that replica until a read or anti-entropy repairs it.
+//! A node rejects hints once it reaches the hint limit, and also rejects hints for a replica that
+//! has been down for longer than the hint window. The replica then lacks the write until a read or
+//! anti-entropy repairs it.
 
 use std::ops::Bound;
 
@@ -25,7 +27,7 @@ use super::replica::Replica;
 use super::store::Receipt;
 
 impl Replica {
-    /// Stores a write for a replica that has missed it. Returns whether the hint was accepted.
+    /// Stores a hint for a replica that missed a write, and returns whether the hint was accepted.
     pub(super) fn keep_hint(
         &mut self,
         key: &Bytes,
@@ -47,7 +49,7 @@ impl Replica {
             self.merge(key, record, cx)?;
         }
         self.store.set_hint(cx.disk(), key, (replica, true))?;
-        // An acknowledgement that is on its way does not cover this write.
+        // An acknowledgement that is already in flight does not cover this write.
         self.hints_sent.remove(&(key.clone(), replica));
         self.hand_over_later(cx);
         let key = key.clone();
@@ -56,7 +58,7 @@ impl Replica {
         Ok(true)
     }
 
-    /// Whether a hint is within the window and the limit.
+    /// Returns whether a new hint is within both the hint window and the hint limit.
     fn takes_hint(&mut self, key: &Bytes, replica: NodeId, cx: &Cx<'_>) -> bool {
         let settings = &self.config.settings;
         let now = cx.clock();
@@ -80,12 +82,13 @@ impl Replica {
         }
     }
 
-    /// Sends hinted records to their replicas. Those that are unreachable get them later.
+    /// Sends hinted records to their replicas. Delivery to unreachable replicas is retried later.
     pub(super) fn hand_over(&mut self, cx: &mut Cx<'_>) -> Handled {
         let settings = &self.config.settings;
         let most = settings.handoff_max.map_or(usize::MAX, |it| it as usize);
         let hints = &self.store.hints;
-        // Where only some are sent, the next ones have their turn next time.
+        // If the number of hints per round is limited, each round continues where the previous one
+        // stopped.
         let after = (Bound::Excluded(&self.handed_over), Bound::Unbounded);
         let up_to = (Bound::Unbounded, Bound::Included(&self.handed_over));
         let in_turn = hints
@@ -103,7 +106,8 @@ impl Replica {
         for (key, replicas) in due {
             let own = self.store.get(cx.disk(), &key)?;
             for replica in replicas {
-                // A hint can outlast a change of the settings, so its kind shows in where its record is.
+                // The settings may have changed since the hint was stored, so the kind of hint is
+                // inferred from where its record is stored.
                 let hinted = self.store.hinted_record(cx.disk(), &key, replica)?;
                 let record = if hinted == Record::default() {
                     own.clone()
@@ -122,7 +126,7 @@ impl Replica {
         Ok(())
     }
 
-    /// A replica has taken a hinted record.
+    /// Deletes a hint after the replica has acknowledged the hinted record.
     pub(super) fn drop_hint(&mut self, key: &Bytes, replica: NodeId, cx: &mut Cx<'_>) -> Handled {
         if !self.hints_sent.remove(&(key.clone(), replica)) || !self.store.hints.contains_key(key) {
             return Ok(());
@@ -137,7 +141,8 @@ impl Replica {
         Ok(())
     }
 
-    /// Hints expire with the key's tombstone: an older write would bring the value back.
+    /// Discards the hints for a key when its tombstone expires. Otherwise, delivering an older
+    /// write would resurrect the value.
     pub(super) fn discard_hints(&mut self, key: &Bytes, cx: &mut Cx<'_>) -> Handled {
         for replica in self.store.hints.get(key).cloned().unwrap_or_default() {
             self.store.set_hint(cx.disk(), key, (replica, false))?;

@@ -1,4 +1,5 @@
-//! The members and the replication factors that a cluster has in turn. Each layout becomes a [ring](super::rings).
+//! The sequence of memberships and replication factors that a cluster goes through. Each layout
+//! becomes a [ring](super::rings).
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
@@ -9,12 +10,12 @@ use super::config::Settings;
 use super::extensions::{Extensions, Replication};
 use super::rings::{Change, members};
 
-/// How many copies each key should have.
+/// The number of copies that each key should have.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Copies {
-    /// This many in all, spread evenly over the sites.
+    /// A total number of copies, spread evenly across the sites.
     Total(u32),
-    /// This many in each listed site, and none elsewhere.
+    /// A number of copies for each listed site. Other sites have no copies.
     PerSite(BTreeMap<u32, u32>),
 }
 
@@ -32,16 +33,16 @@ impl Copies {
     }
 }
 
-/// What decides the replicas of every key.
+/// The membership and replication factor, which determine the replicas of every key.
 #[derive(Clone, Debug)]
 pub(super) struct Layout {
-    /// By node: whether it is on the ring.
+    /// Whether each node is on the ring, indexed by node.
     pub(super) members: Vec<bool>,
     pub(super) copies: Copies,
 }
 
 impl Layout {
-    /// The members that can hold copies.
+    /// Returns the members that can hold copies.
     pub(super) fn holders<'a>(&'a self, sites: &'a [u32]) -> impl Iterator<Item = NodeId> + 'a {
         let has_copies = |site| match &self.copies {
             Copies::Total(copies) => *copies > 0,
@@ -53,7 +54,7 @@ impl Layout {
             .map(|(node, _)| node)
     }
 
-    /// How many replicas each key has: a member holds at most one copy.
+    /// Returns the number of replicas of each key, given that a member holds at most one copy.
     pub(super) fn copy_count(&self, sites: &[u32]) -> usize {
         match &self.copies {
             Copies::Total(copies) => self.holders(sites).take(*copies as usize).count(),
@@ -73,7 +74,7 @@ impl Layout {
 pub(super) enum Transition {
     /// A replica joins or leaves, and new replicas copy their keys.
     Membership(Change),
-    /// The replication factor changes at this time, and no data moves.
+    /// The replication factor changes at the given time, without moving any data.
     Replication(Span),
 }
 
@@ -86,15 +87,16 @@ impl Transition {
     }
 }
 
-/// All layouts of a cluster.
+/// The sequence of a cluster's layouts and the transitions between them.
 pub(super) struct Layouts {
-    /// Before the first transition, and after each.
+    /// The initial layout, followed by the layout after each transition.
     pub(super) layouts: Vec<Layout>,
     pub(super) transitions: Vec<Transition>,
 }
 
 impl Layouts {
-    /// The layouts of the cluster that has the replicas of one site, or of all sites.
+    /// Computes the layouts of the cluster in `site`, or of the cluster that spans all sites if
+    /// `site` is `None`.
     pub(super) fn new(settings: &Settings, extensions: &Extensions, site: Option<u32>) -> Self {
         let is_here = |node: NodeId| site.is_none_or(|site| settings.site_of(node) == site);
         let mut changes = settings.changes.clone();
@@ -130,7 +132,9 @@ impl Layouts {
     }
 }
 
-/// Membership changes keep their order. A new replication factor comes before the first of them that is due later.
+/// Merges membership changes and replication factor changes into one sequence. Membership changes
+/// keep their order, and each new replication factor is placed before the first membership change
+/// that is scheduled for a later time.
 fn transitions(changes: Vec<Change>, factors: &[Replication]) -> Vec<Transition> {
     let mut all: Vec<Transition> = changes.into_iter().map(Transition::Membership).collect();
     for at in factors.iter().map(|it| it.at).filter(|at| *at > Span::ZERO) {
@@ -143,7 +147,8 @@ fn transitions(changes: Vec<Change>, factors: &[Replication]) -> Vec<Transition>
 }
 
 impl Settings {
-    /// The least and the greatest number of replicas that a key has (n), at any time and in any cluster. A cluster cannot run if the least is 0.
+    /// Returns the minimum and maximum number of replicas per key (n), across all times and all
+    /// clusters. A cluster cannot run if the minimum is 0.
     pub fn copy_counts(&self, extensions: &Extensions) -> RangeInclusive<u32> {
         let clusters = self.cluster_sites().into_iter();
         let layouts = clusters.flat_map(|site| Layouts::new(self, extensions, site).layouts);
@@ -154,7 +159,7 @@ impl Settings {
         *least.unwrap_or(&0)..=*most.unwrap_or(&0)
     }
 
-    /// The site of each cluster; `None` for a single cluster that spans all sites.
+    /// Returns the site of each cluster, or a single `None` if one cluster spans all sites.
     pub(super) fn cluster_sites(&self) -> Vec<Option<u32>> {
         if !self.cluster_per_site {
             return vec![None];

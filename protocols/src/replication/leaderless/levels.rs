@@ -1,4 +1,4 @@
-//! When enough replicas have answered.
+//! Consistency levels, which determine when enough replicas have responded to a request.
 
 use seedbed_sim::NodeId;
 
@@ -6,7 +6,8 @@ use super::config::{Planted, Settings};
 use crate::kv::Level;
 
 impl Settings {
-    /// Whether these replicas of a key are enough for a level, if the request is coordinated in `site`.
+    /// Returns whether the replicas of a key that have responded satisfy `level`, for a request
+    /// coordinated in `site`.
     pub(super) fn is_enough(
         &self,
         level: Level,
@@ -17,7 +18,7 @@ impl Settings {
         let is_of = |replica: NodeId, site: Option<u32>| {
             site.is_none_or(|site| self.site_of(replica) == site)
         };
-        // A replica and a node that stands in for it are one.
+        // A replica and its stand-in count as one response.
         let met = |site| {
             let of_site = replicas.iter().filter(|it| is_of(**it, site));
             of_site.filter(|it| has_answered(**it)).count()
@@ -50,8 +51,10 @@ impl Settings {
 mod tests {
     use super::*;
 
-    /// Three replicas in the site of the coordinator and two in another. For each level: how many of the near ones must answer if no far one
-    /// does, and how many of each must, the near ones first.
+    /// Checks each consistency level with three replicas in the coordinator's site and two in a
+    /// remote site. The test first finds how many local replicas must respond if no remote replica
+    /// does. It then finds how many local and remote replicas must respond when local replicas are
+    /// preferred.
     #[test]
     fn each_level_needs_its_replicas() {
         let settings = Settings {

@@ -1,10 +1,12 @@
-//! Commands that an operator runs on a replica at a chosen time.
+//! Maintenance commands that an operator runs on a replica at a chosen time.
 //!
-//! A *repair* compares all of the replica's segments with their other replicas, as [anti-entropy](super::anti_entropy) does. It takes two
-//! passes: the first collects what the others have, and the second gives each of them the result.
+//! A *repair* compares each of the replica's segments with the other replicas of that segment, as
+//! [anti-entropy](super::anti_entropy) does. It runs in two passes. The first collects the other
+//! replicas' records, and the second sends the merged result to each of them.
 //!
-//! A *cleanup* removes the keys that the replica no longer replicates. Such keys miss all later writes and deletes, so they can bring a deleted
-//! value back if the replica gets their segment again.
+//! A *cleanup* removes the keys that the replica is no longer responsible for. The replica receives
+//! no further writes or deletes for these keys, so keeping them could resurrect a deleted value if
+//! the replica regains their segment.
 
 use seedbed_sim::{LocalInstant, Span};
 
@@ -22,7 +24,8 @@ enum Command {
 }
 
 impl Replica {
-    /// This replica's commands. Their timers are numbered after those of the ring's changes.
+    /// Returns this replica's maintenance commands with their timer numbers. These numbers come
+    /// after the numbers used for ring changes.
     fn commands(&self) -> impl Iterator<Item = (u32, (Span, Command))> + '_ {
         let extensions = &self.config.clusters.extensions;
         let settings = &self.config.settings;
@@ -40,7 +43,7 @@ impl Replica {
         (self.rings.transitions.len() as u32..).zip(own.map(|(_, at, command)| (at, command)))
     }
 
-    /// Sets a timer for each command that is still to come.
+    /// Sets a timer for each future command.
     pub(super) fn plan_maintenance(&self, cx: &mut Cx<'_>) {
         let now = cx.clock().since(LocalInstant::ZERO);
         let mut skips_repair = false;
@@ -57,7 +60,7 @@ impl Replica {
         }
     }
 
-    /// A command or a change of the ring is due.
+    /// Runs the maintenance command or ring change that is now due.
     pub(super) fn on_planned(&mut self, number: u32, cx: &mut Cx<'_>) -> Handled {
         let command = self.commands().find(|(it, _)| *it == number);
         match command.map(|(_, (_, command))| command) {
@@ -71,7 +74,7 @@ impl Replica {
     }
 
     fn clean_up(&mut self, cx: &mut Cx<'_>) -> Handled {
-        // A stand-in still has to deliver the records of its hints.
+        // A stand-in must keep hinted records until it has delivered them.
         let is_needed = |key| self.replicates(key) || self.store.hints.contains_key(key);
         let keys = self.store.tree.all_keys();
         let surplus: Vec<_> = keys.filter(|key| !is_needed(key)).cloned().collect();

@@ -1,12 +1,14 @@
-//! Replicas take the steps of a change of the [ring](super::rings), and copy the segments that it gives to them.
+//! Membership changes, in which replicas go through the steps of a [ring](super::rings) change and
+//! copy the segments newly assigned to them.
 //!
 //! ```text
 //!   leader of the change ──adopt──► every replica ──adopted──► leader: the next step, once a majority has taken this one
 //!   new replica ──pull: segments, hashes──► old replica ──range: records that differ──► new replica ──copied──► leader
 //! ```
 //!
-//! A replica says that it has taken a step only when that is durable: after a crash it must not serve an earlier ring again. For the
-//! same reason it gives a new replica no records before. Whatever is lost is sent again.
+//! A replica acknowledges a step only once the step is durable, because it must not serve requests
+//! for an earlier ring after a crash. For the same reason, it sends no records to a new replica
+//! until then. Lost messages are resent.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,13 +27,13 @@ use super::ring::Segment;
 use super::rings::{RingEpoch, Step};
 use super::store::Receipt;
 
-/// How long replicas wait before they send something again.
+/// The interval after which replicas resend a message.
 const RETRY: Span = Span::from_millis(100);
 
-/// The segments that a change gives to a replica.
+/// The state of a replica's transfer of the segments newly assigned to it.
 #[derive(Clone, Debug)]
 pub(super) struct Transfer {
-    /// Those that it has not copied yet.
+    /// The segments that have not been copied yet.
     missing: Vec<Missing>,
     records: u64,
 }
@@ -39,16 +41,16 @@ pub(super) struct Transfer {
 #[derive(Clone, Debug)]
 struct Missing {
     segment: Segment,
-    /// Old replicas that have not answered. The first one is being asked.
+    /// The old replicas that have not responded. The current request goes to the first of them.
     sources: Vec<NodeId>,
-    /// How many must still answer.
+    /// The number of responses still required.
     needed: usize,
 }
 
-/// Segments, with the hashes of what a new replica has of them, by bucket.
+/// A list of segments, each with the bucket hashes of the data that the new replica already has.
 pub(super) type Lacking = Arc<[(Segment, Arc<[u64]>)]>;
 
-/// What the leader of a change knows of the latest step.
+/// The acknowledgements that the leader of a change has received for the latest step.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Announcement {
     pub(super) adopted: BTreeSet<NodeId>,
@@ -56,7 +58,8 @@ pub(super) struct Announcement {
 }
 
 impl Replica {
-    /// Sets a timer for each change that this replica is to see through, and goes on with one that a crash has interrupted.
+    /// Sets a timer for each change that this replica will lead, and resumes any change that a
+    /// crash interrupted.
     pub(super) fn plan_changes(&mut self, cx: &mut Cx<'_>) -> Handled {
         let rings = Arc::clone(&self.rings);
         let now = cx.clock().since(LocalInstant::ZERO);
@@ -71,7 +74,8 @@ impl Replica {
         self.begin_step(cx)
     }
 
-    /// Does what there is to do in the latest step: the leader of the change tells everyone, and new replicas copy their segments.
+    /// Starts the work of the latest step. The leader of the change announces the step, and new
+    /// replicas copy their segments.
     fn begin_step(&mut self, cx: &mut Cx<'_>) -> Handled {
         self.begin_transfer(cx);
         let epoch = self.coordinator.epoch;
@@ -87,14 +91,14 @@ impl Replica {
         self.acknowledge(Receipt::Adopted { to, epoch }, cx)
     }
 
-    /// Whether it has any keys to store.
+    /// Returns whether this replica is responsible for any segment.
     pub(super) fn is_member(&self) -> bool {
         let rings = &self.rings;
         let mut segments = rings.segments_of(self.coordinator.epoch, self.id);
         segments.next().is_some()
     }
 
-    /// Whether it is one of the replicas that store writes to a key.
+    /// Returns whether this replica is one of those that store writes to `key`.
     pub(super) fn replicates(&self, key: &[u8]) -> bool {
         let segment = self.rings.segment_of(key);
         self.rings
@@ -102,18 +106,21 @@ impl Replica {
             .contains(&self.id)
     }
 
-    /// Whether it leads a change that has not begun yet. A run must not end before that change, which gives keys to other replicas.
+    /// Returns whether this replica is the leader of a ring change that has not begun yet. A run
+    /// must not end before such a change, because the change moves keys to other replicas.
     pub(super) fn has_change_to_begin(&self) -> bool {
         let mut starts = (0..self.rings.transitions.len() as u32).map(RingEpoch::before);
         starts
             .any(|it| self.coordinator.epoch <= it && self.rings.leader(it.next()) == Some(self.id))
     }
 
-    /// A change is due.
+    /// Begins the change that is now due, or retries later if the previous change has not finished.
     pub(super) fn begin_change(&mut self, number: u32, cx: &mut Cx<'_>) -> Handled {
         let before = RingEpoch::before(number);
         if self.coordinator.epoch < before {
-            // The change before it goes on. Or it is over, and its leader answers this old epoch with the current one.
+            // The previous change is either still in progress or has finished without this
+            // replica's knowledge. If it has finished, its leader responds to this stale epoch with
+            // the current one.
             if let Some(leader) = self.rings.leader(before).filter(|it| *it != self.id) {
                 cx.send(leader, Message::Adopt(self.coordinator.epoch));
             }
@@ -130,7 +137,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Takes the next step of a change, and tells everyone.
+    /// Advances a change to its next step and announces the step to all replicas.
     fn take_step(&mut self, cx: &mut Cx<'_>) -> Handled {
         let epoch = self.coordinator.epoch.next();
         cx.note(Note::Steps(match epoch.step() {
@@ -153,7 +160,7 @@ impl Replica {
         }
     }
 
-    /// Time to tell those again who have not answered.
+    /// Resends the latest step to the replicas that have not acknowledged it.
     pub(super) fn announce(&mut self, cx: &mut Cx<'_>) {
         if self.leads.is_some() {
             self.send_adopt(cx);
@@ -161,7 +168,7 @@ impl Replica {
         }
     }
 
-    /// The ring has taken a step.
+    /// Adopts `epoch` if it is newer than the current ring epoch.
     pub(super) fn learn(&mut self, epoch: RingEpoch, cx: &mut Cx<'_>) -> Handled {
         if epoch <= self.coordinator.epoch {
             return Ok(());
@@ -171,7 +178,8 @@ impl Replica {
         self.begin_step(cx)
     }
 
-    /// Whether a request was sent by the ring that this replica knows, or a later one. Who uses an earlier one is told.
+    /// Returns whether a request's ring epoch is at least as new as this replica's. A sender with a
+    /// stale epoch is notified of the current one.
     pub(super) fn admits(
         &mut self,
         from: NodeId,
@@ -200,7 +208,7 @@ impl Replica {
         }
     }
 
-    /// A replica has taken the latest step, or copied its keys: it goes on that list.
+    /// Records in `list` that a replica has adopted the latest step or has copied its keys.
     pub(super) fn on_progress(
         &mut self,
         (from, epoch): (NodeId, RingEpoch),
@@ -215,7 +223,7 @@ impl Replica {
         self.step_on(cx)
     }
 
-    /// Takes the next step of a change if enough replicas have taken this one.
+    /// Advances a change to its next step if enough replicas have completed the current one.
     fn step_on(&mut self, cx: &mut Cx<'_>) -> Handled {
         let Some(leads) = &self.leads else {
             return Ok(());
@@ -242,7 +250,7 @@ impl Replica {
         }
     }
 
-    /// Begins to copy the segments that a change gives to this replica.
+    /// Begins copying the segments that a change assigns to this replica.
     fn begin_transfer(&mut self, cx: &mut Cx<'_>) {
         let (epoch, rings) = (self.coordinator.epoch, &self.rings);
         self.transfer = None;
@@ -270,7 +278,7 @@ impl Replica {
         cx.set_timer(RETRY, Timer::Copy);
     }
 
-    /// Asks for segments, each at the first of its old replicas that have not answered.
+    /// Requests each missing segment from the first of its old replicas that has not responded yet.
     fn pull(&self, missing: &[Missing], cx: &mut Cx<'_>) {
         let mut by_source: BTreeMap<NodeId, Vec<_>> = BTreeMap::new();
         for it in missing {
@@ -287,7 +295,8 @@ impl Replica {
         }
     }
 
-    /// Who has not answered may be down: the next replica is asked.
+    /// Requests the missing segments from the next old replica, because the previous one has not
+    /// responded and may be down.
     pub(super) fn pull_again(&mut self, cx: &mut Cx<'_>) {
         let Some(mut transfer) = self.transfer.take() else {
             return;
@@ -378,7 +387,7 @@ impl Replica {
         self.acknowledge(Receipt::Copied, cx)
     }
 
-    /// Everything that was copied is durable.
+    /// Notifies the leader of the change that all copied records are durable.
     pub(super) fn tell_copied(&mut self, cx: &mut Cx<'_>) -> Handled {
         let epoch = self.coordinator.epoch;
         match self.rings.leader(epoch) {

@@ -1,4 +1,4 @@
-//! What nodes send to each other, and the timers that they set.
+//! The messages and timers of the leaderless protocol.
 
 use std::sync::Arc;
 
@@ -13,164 +13,165 @@ use crate::kv::{CausalContext, Level, Operation};
 use crate::replication::log::Call;
 use crate::replication::vocabulary::{CALL_BYTES, ENVELOPE_BYTES, kinds, value_bytes};
 
-/// A request of a client that a replica coordinates.
+/// A client's request to the replica that coordinates it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Coordinate {
-    /// Who gets the answer.
+    /// The client that receives the response.
     pub client: NodeId,
-    /// Its call.
+    /// The client's call identifier.
     pub call: Call,
-    /// What to do.
+    /// The operation to perform.
     pub operation: Operation,
-    /// What the client has read.
+    /// The causal context from the client's earlier reads.
     pub context: CausalContext,
-    /// How many replicas must answer.
+    /// The number of replicas that must respond.
     pub level: Level,
-    /// The ring that the client knows.
+    /// The latest ring epoch known to the client.
     pub epoch: RingEpoch,
 }
 
-/// What nodes send to each other.
+/// A message between the nodes of a leaderless cluster.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// To a coordinator: do this.
+    /// Asks a replica to coordinate a request.
     Coordinate(Arc<Coordinate>),
-    /// To a client: the result of a call.
+    /// Returns the result of a successful call to the client.
     Done {
-        /// The call.
+        /// The call that succeeded.
         call: Call,
-        /// What was read.
+        /// The value that was read, if any.
         value: Option<Bytes>,
-        /// What the next write of the key should carry.
+        /// The causal context to send with the next write to the key.
         context: CausalContext,
     },
-    /// To a client: the call did not succeed, but may have had an effect.
+    /// Reports to the client that a call did not succeed. The call may still have had an effect.
     Failed {
-        /// The call.
+        /// The call that succeeded.
         call: Call,
-        /// Why.
+        /// The reason for the failure.
         reason: Reason,
     },
-    /// To a replica: return the record of a key.
+    /// Asks a replica for its record of a key.
     Fetch {
-        /// Names the request for its coordinator.
+        /// The coordinator's identifier for the request.
         request: u64,
-        /// The ring by which the coordinator has chosen the replica.
+        /// The epoch of the ring that the coordinator used to choose the replica.
         epoch: RingEpoch,
-        /// The key.
+        /// The key to read.
         key: Bytes,
     },
-    /// To a coordinator: the record.
+    /// Returns the requested record to the coordinator.
     Fetched {
         /// See [`Message::Fetch`].
         request: u64,
-        /// The record.
+        /// The replica's record of the key.
         record: Record,
     },
-    /// To a replica: merge this record.
+    /// Asks a replica to merge a record into its own.
     Store {
-        /// Names the request for its coordinator; 0: nobody waits for an answer.
+        /// The coordinator's identifier for the request, or 0 if no response is expected.
         request: u64,
         /// See [`Message::Fetch`].
         epoch: RingEpoch,
-        /// The key.
+        /// The key to read.
         key: Bytes,
-        /// The record.
+        /// The record to merge.
         record: Record,
-        /// The unreachable replica that should get it later.
+        /// The unreachable replica to which the record should be delivered later, if any.
         hint_for: Option<NodeId>,
     },
-    /// To a coordinator: the record is durable.
+    /// Confirms to the coordinator that the record is durable.
     Stored {
         /// See [`Message::Store`].
         request: u64,
     },
-    /// To a replica that was unreachable: what others have kept for it.
+    /// Delivers a hinted record to a replica that was unreachable.
     HandOver {
-        /// The key.
+        /// The key of the hinted record.
         key: Bytes,
-        /// The record.
+        /// The hinted record.
         record: Record,
     },
-    /// The hint is no longer needed.
+    /// Acknowledges a hinted record, so that the hint can be deleted.
     HandedOver {
-        /// Its key.
+        /// The key of the hinted record.
         key: Bytes,
     },
-    /// Anti-entropy: the roots of the hash trees of common segments.
+    /// Starts anti-entropy by sending the hash tree roots of the segments that both replicas store.
     Roots(Arc<[(Segment, u64)]>),
-    /// Anti-entropy: a segment differs, and these are the hashes of its buckets.
+    /// Sends the bucket hashes of a segment that anti-entropy found to differ.
     Buckets {
-        /// The segment.
+        /// The segment that differs.
         segment: Segment,
-        /// By bucket.
+        /// The hash of each bucket.
         hashes: Arc<[u64]>,
     },
-    /// Anti-entropy: a bucket differs, and these are its keys with the hashes of their records.
+    /// Sends the keys and record hashes of a bucket that anti-entropy found to differ.
     Keys {
-        /// The segment.
+        /// The segment that differs.
         segment: Segment,
-        /// The bucket.
+        /// The bucket that differs.
         bucket: u8,
-        /// In order.
+        /// The bucket's keys in order, each with the hash of its record.
         keys: Arc<[(Bytes, u64)]>,
     },
-    /// Anti-entropy: records that the receiver lacks.
+    /// Sends the records that anti-entropy found to be missing from the receiver.
     Records {
-        /// By key.
+        /// The records, each with its key.
         records: Arc<[(Bytes, Record)]>,
-        /// Keys whose records the sender lacks.
+        /// The keys whose records the sender lacks.
         wanted: Arc<[Bytes]>,
     },
-    /// To a coordinator or a client: the ring has changed.
+    /// Notifies a coordinator or a client that the ring has changed.
     Moved(RingEpoch),
-    /// To a replica: take this step of a change.
+    /// Asks a replica to adopt a step of a ring change.
     Adopt(RingEpoch),
-    /// To the leader of the change: it is durable.
+    /// Confirms to the leader of the change that the step has been durably adopted.
     Adopted(RingEpoch),
-    /// To an old replica of segments: send the records that differ.
+    /// Asks a previous replica of the given segments for the records that differ from the sender's.
     Pull {
-        /// The ring of the new replica.
+        /// The ring epoch of the new replica.
         epoch: RingEpoch,
-        /// The segments, and the hashes of what the new replica has of them.
+        /// The requested segments, with the hashes of the data that the new replica already has.
         segments: Lacking,
     },
-    /// To a new replica of segments: their records.
+    /// Sends the records of some segments to their new replica.
     Range {
         /// See [`Message::Pull`].
         epoch: RingEpoch,
-        /// The segments.
+        /// The segments that the records belong to.
         segments: Arc<[Segment]>,
-        /// By key.
+        /// The records, each with its key.
         records: Arc<[(Bytes, Record)]>,
     },
-    /// To the leader of the change: a new replica has copied its segments.
+    /// Notifies the leader of the change that a new replica has copied its segments.
     Copied(RingEpoch),
-    /// To a replica: return the digest of the record of a key.
+    /// Asks a replica for the digest of its record of a key.
     FetchDigest {
         /// See [`Message::Fetch`].
         request: u64,
         /// See [`Message::Fetch`].
         epoch: RingEpoch,
-        /// The key.
+        /// The key to read.
         key: Bytes,
     },
-    /// To a coordinator: the digest.
+    /// Returns the requested digest to the coordinator.
     Digest {
         /// See [`Message::Fetch`].
         request: u64,
-        /// The digest.
+        /// The digest of the replica's record.
         digest: u64,
     },
-    /// To a replica: the highest heartbeat that was heard of each replica.
+    /// Sends another replica the highest known heartbeat of each replica.
     Gossip(Arc<[(NodeId, u64)]>),
-    /// To a replica of another cluster: coordinate this write. It answers like a coordinator.
+    /// Asks a replica of another cluster to coordinate a write. The receiver responds as any
+    /// coordinator does.
     Forward {
-        /// Names the write for its sender.
+        /// The sender's identifier for the write.
         call: Call,
-        /// The key.
+        /// The key to write.
         key: Bytes,
-        /// The record.
+        /// The requested record.
         record: Record,
     },
 }
@@ -207,7 +208,8 @@ kinds! {
 }
 
 impl Payload for Message {
-    /// The length of a plain binary encoding. The epoch of the ring is a part of the envelope.
+    /// Returns the size of the message in a simple binary encoding. The ring epoch is counted as
+    /// part of the envelope.
     fn size_bytes(&self) -> u32 {
         let record = |(key, record): (&Bytes, &Record)| key.len() as u32 + record.size_bytes();
         let content = match self {
@@ -266,38 +268,38 @@ impl Payload for Message {
     }
 }
 
-/// Timers.
+/// A timer set by a client, a coordinator or a replica.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Client: the call has taken too long.
+    /// A client's call has timed out.
     GiveUp(Call),
-    /// Client: another coordinator may answer sooner.
+    /// A client retries a call, because another coordinator may respond sooner.
     Retry(Call),
-    /// Coordinator: replicas that have not answered may be unreachable.
+    /// A coordinator treats the replicas that have not responded as possibly unreachable.
     Fallback(u64),
-    /// Coordinator: the request is over.
+    /// A coordinator's request has expired.
     Expire(u64),
-    /// Replica: try to hand hints over.
+    /// A replica tries to deliver its hints.
     HandOver,
-    /// Replica: compare hash trees with other replicas.
+    /// A replica compares its hash trees with those of other replicas.
     AntiEntropy,
-    /// Replica: the tombstone of this key may be old enough to go.
+    /// A replica checks whether this key's tombstone is old enough to be removed.
     Reap(Bytes),
-    /// Replica: the planned operation with this number is due: a change of the ring, a repair or a cleanup.
+    /// A replica starts the planned ring change, repair or cleanup with this number.
     Change(u32),
-    /// Replica: tell those again who have not taken the latest step.
+    /// A replica resends the latest step to the replicas that have not adopted it.
     Announce,
-    /// Replica: ask again for the segments that it lacks.
+    /// A replica repeats its request for the segments that it lacks.
     Copy,
-    /// Coordinator: another replica may answer a read sooner.
+    /// A coordinator sends a slow read to another replica, which may respond sooner.
     Speculate(u64),
-    /// Replica: tell another who is up.
+    /// A replica tells another replica which nodes are up.
     Gossip,
-    /// Replica: take the backup of this number.
+    /// A replica takes the backup with this number.
     BackUp(u32),
-    /// Replica: restore the backup of this number.
+    /// A replica restores the backup with this number.
     Restore(u32),
-    /// Replica: send writes again that other clusters have not confirmed.
+    /// A replica resends the writes that other clusters have not confirmed.
     Forward,
 }
 

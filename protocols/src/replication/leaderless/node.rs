@@ -1,4 +1,4 @@
-//! The node type of the protocol.
+//! The node type of the leaderless protocol.
 
 use seedbed_sim::{Halt, NodeId, RequestId, SyncTicket};
 
@@ -10,8 +10,8 @@ use super::replica::Replica;
 use crate::replication::node_role::{NodeRole, nodes};
 
 nodes! {
-    /// Stores keys and coordinates requests.
+    /// A node that stores keys and coordinates requests.
     Replica,
-    /// Sends requests.
+    /// A node that sends requests.
     Client,
 }

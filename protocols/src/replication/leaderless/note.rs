@@ -1,4 +1,4 @@
-//! Events that nodes report to their audience.
+//! The notes that leaderless nodes record for observers of a run.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,7 +10,8 @@ use super::outcome::Outcome;
 use crate::replication::notes::notes;
 use crate::replication::vocabulary::{self, amount};
 
-// The texts in `Note::Steps` and `Note::Refused` are part of a trace's digest. To reword one, change `step_text` or `refusal_reason`.
+// The strings in `Note::Steps` and `Note::Refused` are included in a trace's digest. To change the
+// wording that users see, edit `step_text` or `refusal_reason` instead.
 pub(super) const COPYING: &str = "its new replicas copy their keys, and get all writes";
 pub(super) const MOVED: &str = "reads go to the new replicas";
 pub(super) const SETTLED: &str = "done";
@@ -22,13 +23,13 @@ pub(super) const TOO_MANY_SIBLINGS: &str = "it has too many siblings";
 pub(super) const OTHER_VALUE: &str = "it has another value";
 
 notes!(
-    /// An event. It prints as a sentence without its subject, which is the node.
+    /// An event at a node. It is displayed as a sentence whose implied subject is the node.
     #[derive(Clone, Debug, PartialEq, Eq, Hash)]
     pub enum Note {
-        /// A replica has started and serves requests.
+        /// A replica has started and is serving requests.
         #[kind = "recovered"]
         Recovered {
-            /// How many keys it has.
+            /// The number of keys that the replica holds.
             keys: u64,
         },
         /// A coordinator has finished a request.
@@ -37,54 +38,54 @@ notes!(
         /// A coordinator has sent the newest record to a replica that had returned an older one.
         #[kind = "repaired"]
         Repaired {
-            /// The replica.
+            /// The replica that was repaired.
             replica: NodeId,
-            /// The key.
+            /// The key that was repaired.
             key: Bytes,
         },
-        /// A node keeps a write for an unreachable replica.
+        /// A node has stored a hint for an unreachable replica.
         #[kind = "hinted"]
         Hinted {
-            /// The replica.
+            /// The unreachable replica.
             replica: NodeId,
-            /// The key.
+            /// The key that was written.
             key: Bytes,
         },
-        /// A node has handed over what it had kept for a replica.
+        /// A node has delivered a hint to its replica.
         #[kind = "handed-over"]
         HandedOver {
-            /// The replica.
+            /// The replica that received the hint.
             replica: NodeId,
-            /// The key.
+            /// The key of the hinted record.
             key: Bytes,
         },
         /// Anti-entropy has found records that another replica lacks.
         #[kind = "sent-records"]
         SentRecords {
-            /// The replica.
+            /// The replica that lacks the records.
             replica: NodeId,
-            /// How many.
+            /// The number of records sent.
             records: u64,
         },
         /// A replica has removed an old tombstone.
         #[kind = "reaped"]
         Reaped {
-            /// Its key.
+            /// The key of the tombstone.
             key: Bytes,
         },
-        /// A replica has begun to copy the segments that a change gives to it.
+        /// A replica has begun copying the segments that a change assigns to it.
         #[kind = "copies"]
         Copies {
-            /// How many.
+            /// The number of segments to copy.
             segments: u64,
         },
-        /// A replica has copied them.
+        /// A replica has finished copying its new segments.
         #[kind = "copied"]
         HasCopied {
-            /// How many records it was sent.
+            /// The number of records received.
             records: u64,
         },
-        /// A replica has taken a step of a planned operation: a change of the ring, a repair or a cleanup.
+        /// A replica has taken a step of a planned ring change, repair or cleanup.
         #[kind = "ring-step"]
         Steps(&'static str),
         Retried,
@@ -93,44 +94,44 @@ notes!(
         /// A node has refused or discarded a hint.
         #[kind = "refused-hint"]
         RefusedHint {
-            /// The replica.
+            /// The replica that was repaired.
             replica: NodeId,
-            /// The key.
+            /// The key of the hint.
             key: Bytes,
         },
-        /// A replica has marked another as down.
+        /// A replica has marked another replica as down.
         #[kind = "suspects"]
         Suspects(NodeId),
-        /// A replica has marked another as up again.
+        /// A replica has marked another replica as up again.
         #[kind = "hears-again"]
         HearsAgain(NodeId),
         /// A replica was restored from a backup.
         #[kind = "restored"]
         Restored {
-            /// How many records it had.
+            /// The number of records restored.
             records: u64,
         },
         /// A coordinator has refused a request.
         #[kind = "refused"]
         Refused {
-            /// Its key.
+            /// The key whose tombstone was removed.
             key: Bytes,
-            /// Why.
+            /// The reason for the refusal.
             why: &'static str,
         },
-        /// A key has more siblings than it should.
+        /// A key has too many siblings.
         #[kind = "many-siblings"]
         ManySiblings {
-            /// The key.
+            /// The affected key.
             key: Bytes,
-            /// How many.
+            /// The number of siblings.
             siblings: u64,
         },
     }
 );
 
 impl Note {
-    /// The sentence, with nodes called as `name` says.
+    /// Returns the note as a sentence, using `name` to name the nodes.
     pub fn sentence<N: fmt::Display>(&self, name: impl Fn(NodeId) -> N) -> String {
         let text = |key: &Bytes| String::from_utf8_lossy(key).into_owned();
         match self {
@@ -206,7 +207,8 @@ impl Note {
         }
     }
 
-    /// Describes a [`Steps`](Self::Steps) note in the present tense, or returns `None` for other notes.
+    /// Describes a [`Steps`](Self::Steps) note in the present tense, or returns `None` for other
+    /// notes.
     pub fn current_step(&self) -> Option<String> {
         match self {
             Self::Steps(step) => Some(step_text(step, Tense::Present)),
@@ -214,7 +216,8 @@ impl Note {
         }
     }
 
-    /// Returns the reason of a [`Refused`](Self::Refused) note as users see it, or `None` for other notes.
+    /// Returns the user-facing reason for a [`Refused`](Self::Refused) note, or `None` for other
+    /// notes.
     pub fn refusal(&self) -> Option<&'static str> {
         match self {
             Self::Refused { why, .. } => Some(refusal_reason(why)),

@@ -1,4 +1,4 @@
-//! The outcome of a request, as the coordinator notes it.
+//! The outcome of a request, as recorded in the coordinator's note.
 
 use std::fmt::Display;
 
@@ -7,42 +7,46 @@ use seedbed_sim::{NodeId, Span};
 
 use crate::kv::Level;
 
-/// What came of one request to the replicas of a key.
+/// The outcome of one request to the replicas of a key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Outcome {
-    /// The key.
+    /// The key that was read or written.
     pub key: Bytes,
-    /// Whether it was a read.
+    /// Whether the request was a read.
     pub is_read: bool,
-    /// How many replicas had to answer.
+    /// The number of replicas that had to respond.
     pub level: Level,
-    /// When enough had answered, counted from the request; `None`: too few did.
+    /// The time from the start of the request until enough replicas had responded, or `None` if too
+    /// few responded.
     pub met_after: Option<Span>,
-    /// The nodes that were asked, in order.
+    /// The responses of the nodes that were contacted, in order.
     pub answers: Vec<ReplicaAnswer>,
 }
 
-/// What one node answered.
+/// One node's response to a request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ReplicaAnswer {
-    /// The node.
+    /// The node that was contacted.
     pub node: NodeId,
-    /// The replica that it stands in for, if it is none itself.
+    /// The replica that the node stands in for, or `None` if the node is itself a replica of the
+    /// key.
     pub stands_for: Option<NodeId>,
-    /// When the answer came, counted from the request; `None`: it did not.
+    /// The time from the start of the request until the response arrived, or `None` if there was no
+    /// response.
     pub after: Option<Span>,
-    /// Whether it had an older record than others, of a read.
+    /// Whether the node responded to a read with an older record than other nodes did.
     pub is_stale: bool,
 }
 
 impl Outcome {
-    /// What was asked: `read x`.
+    /// Returns a short description of the request, such as `read x`.
     pub fn request(&self) -> String {
         let verb = if self.is_read { "read" } else { "write" };
         format!("{verb} {}", String::from_utf8_lossy(&self.key))
     }
 
-    /// Who made the quorum, who came late, and who did not answer: `quorum in 2ms: n0, n1 (stale); later n2 after 40ms`.
+    /// Describes which nodes formed the quorum, which responded late and which did not respond, as
+    /// in `quorum in 2ms: n0, n1 (stale); later n2 after 40ms`.
     pub fn in_words<N: Display>(&self, name: impl Fn(NodeId) -> N) -> String {
         let who = |it: &ReplicaAnswer| {
             let stale = if it.is_stale { " (stale)" } else { "" };

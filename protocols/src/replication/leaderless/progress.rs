@@ -1,7 +1,8 @@
-//! How far a coordinator's requests have got, for observers of a run.
+//! The progress of a coordinator's requests, for observers of a run.
 //!
-//! Messages show most of a request. They do not show its level, the moment at which the level is met, or the coordinator's own answer,
-//! which never crosses the network. An observer reads those here after each handler.
+//! Messages reveal most of a request's progress, but not its consistency level, the moment at which
+//! that level is met, or the coordinator's own response, which never crosses the network. An
+//! observer uses this module to read these details after each handler runs.
 
 use bytes::Bytes;
 use seedbed_sim::NodeId;
@@ -14,7 +15,7 @@ use super::ring::KeyHash;
 use crate::kv::Level;
 use crate::replication::log::Call;
 
-/// A request that a node coordinates, or has just finished.
+/// A request that a node is coordinating or has just finished.
 #[derive(Clone, Copy, Debug)]
 pub struct RequestProgress<'a> {
     coordinator: &'a Coordinator,
@@ -22,45 +23,49 @@ pub struct RequestProgress<'a> {
     is_over: bool,
 }
 
-/// A node that was asked, and its response so far.
+/// A node that a request was sent to, and its response so far.
 #[derive(Clone, Copy, Debug)]
 #[non_exhaustive]
 pub struct ReplicaProgress<'a> {
-    /// The node.
+    /// The node that was contacted.
     pub node: NodeId,
-    /// The replica that it answers for: itself, unless it is a stand-in.
+    /// The replica on whose behalf the node responds. This is the node itself unless it is a
+    /// stand-in.
     pub replica: NodeId,
-    /// Whether it has answered.
+    /// Whether the node has responded.
     pub has_answered: bool,
-    /// Its answer to a read, once that is known.
+    /// The record that the node returned for a read, once it is known.
     pub record: Option<&'a Record>,
-    /// Whether it has stored what the request sent, which for a read is the repair.
+    /// Whether the node has stored the record sent by the request. For a read, this is the record
+    /// sent by read repair.
     pub has_stored: bool,
 }
 
-/// The replicas of a key, and how many of them requests wait for by default.
+/// The replicas of a key, and how many of them a request waits for by default.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct QuorumSizes {
-    /// The n replicas.
+    /// The n replicas of the key.
     pub replicas: Vec<NodeId>,
-    /// The number w, and the name of its level.
+    /// The write quorum w, and the name of its level.
     pub write: (usize, String),
-    /// The number r, and the name of its level.
+    /// The read quorum r, and the name of its level.
     pub read: (usize, String),
-    /// Which reads are certain to ask a replica that has an acknowledged write.
+    /// The conditions under which a read is guaranteed to reach a replica that has an acknowledged
+    /// write.
     pub overlap: Overlap,
 }
 
-/// Which reads share a replica with every acknowledged write.
+/// The conditions under which a read and every acknowledged write have at least one replica in
+/// common.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Overlap {
-    /// All reads.
+    /// Reads always overlap writes.
     Always,
-    /// All reads, unless stand-ins have answered for replicas.
+    /// Reads overlap writes unless stand-ins have responded in place of replicas.
     UnlessSloppy,
-    /// Reads in the site of the write.
+    /// Reads overlap the writes made in the same site.
     WithinSite,
     /// A read may miss a write.
     NotGuaranteed,
@@ -74,7 +79,7 @@ impl Node {
         }
     }
 
-    /// The requests that it has finished last, then those that are open.
+    /// Returns the node's most recently finished requests, followed by its open requests.
     pub fn requests(&self) -> impl Iterator<Item = RequestProgress<'_>> {
         let coordinator = self.coordinator();
         let finished = coordinator.finished.iter().map(|it| (it, true));
@@ -88,14 +93,15 @@ impl Node {
             })
     }
 
-    /// The replicas that reads ask at a position of the ring, as far as this node knows. The first replica comes first.
+    /// Returns the replicas that serve reads at a position on the ring, according to this node's
+    /// view of the ring. The list starts with the first replica for that position.
     pub fn replicas_at(&self, position: u64) -> &[NodeId] {
         let coordinator = self.coordinator();
         let ring = coordinator.rings.of_reads(coordinator.epoch);
         ring.replicas(ring.segment_at(KeyHash(position)))
     }
 
-    /// The quorums of a key, for requests that this node coordinates.
+    /// Returns the quorum sizes for `key`, for requests that this node coordinates.
     pub fn quorum_sizes(&self, key: &[u8]) -> QuorumSizes {
         let coordinator = self.coordinator();
         let settings = &coordinator.settings;
@@ -135,13 +141,14 @@ impl Node {
     }
 }
 
-/// The position of a key on the ring.
+/// Returns the position of a key on the ring.
 pub fn ring_position(key: &[u8]) -> u64 {
     KeyHash::of(key).0
 }
 
 impl Coordinator {
-    /// How many of the replicas for which `is_among` holds must answer, if all other replicas do.
+    /// Returns the minimum number of responses required from the replicas that satisfy `is_among`,
+    /// assuming that all other replicas respond.
     fn needed(
         &self,
         level: Level,
@@ -164,28 +171,30 @@ impl Coordinator {
 }
 
 impl<'a> RequestProgress<'a> {
-    /// The number by which messages refer to it. Each request of a node's life has a higher one than the last.
+    /// Returns the number that identifies the request in messages. Numbers increase within each
+    /// incarnation of a node.
     pub fn number(self) -> u64 {
         self.request.number
     }
 
-    /// The key.
+    /// Returns the key of the request.
     pub fn key(self) -> &'a Bytes {
         &self.request.task.key
     }
 
-    /// The record that it writes; `None` for a read.
+    /// Returns the record being written, or `None` for a read.
     pub fn written(self) -> Option<&'a Record> {
         self.request.task.write.as_ref()
     }
 
-    /// The node that waits for the result, and its call. It is a client, or a replica of another cluster.
+    /// Returns the node that is waiting for the result, together with its call identifier. The node
+    /// is a client or a replica of another cluster.
     pub fn caller(self) -> (NodeId, Call) {
         let caller = &self.request.task.caller;
         (caller.client, caller.call)
     }
 
-    /// The replicas of its key.
+    /// Returns the replicas of the request's key.
     pub fn replicas(self) -> Vec<NodeId> {
         let Coordinator { rings, epoch, .. } = self.coordinator;
         let segment = rings.segment_of(self.key());
@@ -195,18 +204,18 @@ impl<'a> RequestProgress<'a> {
         }
     }
 
-    /// How many replicas must answer.
+    /// Returns the number of replicas that must respond.
     pub fn needed(self) -> usize {
         let (coordinator, level) = (self.coordinator, self.request.task.level);
         coordinator.needed(level, coordinator.site, &self.replicas(), |_| true)
     }
 
-    /// The name of its level.
+    /// Returns the name of the request's consistency level.
     pub fn level(self) -> String {
         self.request.task.level.to_string()
     }
 
-    /// The nodes that were asked, in order.
+    /// Returns the nodes that were contacted, in order.
     pub fn asked(self) -> impl Iterator<Item = ReplicaProgress<'a>> {
         self.request.asked.iter().map(|it| ReplicaProgress {
             node: it.node,
@@ -217,22 +226,23 @@ impl<'a> RequestProgress<'a> {
         })
     }
 
-    /// Whether enough replicas have answered.
+    /// Returns whether enough replicas have responded.
     pub fn is_met(self) -> bool {
         self.request.stage != Stage::Waiting
     }
 
-    /// Whether it has succeeded. A read with blocking repair succeeds some time after its level is met.
+    /// Returns whether the request has succeeded. A read with blocking repair succeeds some time
+    /// after its level is met.
     pub fn has_succeeded(self) -> bool {
         self.request.stage == Stage::Answered
     }
 
-    /// Whether the coordinator has stopped waiting for answers.
+    /// Returns whether the coordinator has stopped waiting for responses.
     pub fn is_over(self) -> bool {
         self.is_over
     }
 
-    /// The record that a read returns, given the answers so far.
+    /// Returns the result of a read, given the responses so far.
     pub fn result(self) -> Record {
         let repaired = self.request.repaired.clone();
         repaired.unwrap_or_else(|| self.request.merged(self.coordinator.settings.conflicts))
@@ -240,17 +250,17 @@ impl<'a> RequestProgress<'a> {
 }
 
 impl Record {
-    /// Whether it has every version of `other`, or a later one.
+    /// Returns whether this record contains or supersedes every version in `other`.
     pub fn includes(&self, other: &Self) -> bool {
         self == other || self.covers_versions(other)
     }
 
-    /// Whether a replica with this record would answer a read with this digest.
+    /// Returns whether a replica with this record would respond to a read with `digest`.
     pub fn has_digest(&self, digest: u64) -> bool {
         self.digest() == digest
     }
 
-    /// Whether its value was deleted, and only a tombstone is left.
+    /// Returns whether the value was deleted, leaving only a tombstone.
     pub fn is_deleted(&self) -> bool {
         self.deleted_at().is_some()
     }

@@ -1,10 +1,13 @@
-//! What reads ask, and whom.
+//! Read routing, which determines the replicas that a read contacts and the data that it requests
+//! from them.
 //!
-//! A read can ask all replicas of its key, and take the first answers. Or it asks only as many as must answer, the nearest first, which
-//! costs less and leaves the others unrepaired. Then one slow replica makes a read slow, unless the coordinator asks one more after a while:
-//! a *speculative retry*.
+//! A read can contact all replicas of its key and use the first responses. Alternatively, it can
+//! contact only as many as must respond, nearest first, which is cheaper but leaves the others
+//! unrepaired. A single slow replica then delays the read, unless the coordinator contacts an
+//! additional replica after a delay. This is called a *speculative retry*.
 //!
-//! Only one replica has to send the record. From the others a *digest* is enough, as long as it is that of the same record:
+//! Only one replica has to send the full record. The others send a *digest*, which is sufficient if
+//! it matches that record:
 //!
 //! ```text
 //!   coordinator ──fetch────────► n0 ──record──► ┐ equal: one record has crossed the network
@@ -20,14 +23,15 @@ use super::config::{ReadsAsk, Speculation};
 use super::coordinator::{Coordinator, Stage};
 use super::message::Timer;
 
-/// From how many of the latest reads a percentile is taken.
+/// The number of recent reads from which a latency percentile is computed.
 const LATENCIES_MAX: usize = 128;
 
-/// Fewer say nothing about the slowest ones.
+/// The minimum number of reads needed to compute a percentile. A smaller sample does not reflect
+/// tail latency.
 const LATENCIES_MIN: usize = 16;
 
 impl Coordinator {
-    /// The replicas that a request asks.
+    /// Returns the replicas that a request contacts.
     pub(super) fn targets(&self, index: usize) -> Cow<'_, [NodeId]> {
         let replicas = self.replicas(index);
         let request = &self.requests[index];
@@ -47,7 +51,8 @@ impl Coordinator {
         Cow::Owned(targets)
     }
 
-    /// This node itself, then the replicas of its site, then the others; those that seem to be down come last.
+    /// Sorts replicas by preference, with this node first, then the replicas in its site, then the
+    /// others. Replicas that appear to be down come last.
     fn nearest_first(&self, mut replicas: Vec<NodeId>) -> Vec<NodeId> {
         replicas.sort_by_key(|it| {
             let is_far = self.settings.site_of(*it) != self.site;
@@ -56,7 +61,7 @@ impl Coordinator {
         replicas
     }
 
-    /// Sets a timer for asking one more replica, or asks it at once.
+    /// Starts a speculative retry immediately or sets a timer for one, depending on the settings.
     pub(super) fn speculate(&mut self, index: usize, cx: &mut Cx<'_>) {
         let is_read = self.requests[index].task.write.is_none();
         if !is_read || self.settings.reads_ask == ReadsAsk::All {
@@ -76,7 +81,7 @@ impl Coordinator {
         self.requests[index].timers.push(timer);
     }
 
-    /// A read takes long: another replica may be faster.
+    /// Sends a slow read to one more replica, which may respond sooner.
     pub(super) fn on_speculate(&mut self, number: u64, cx: &mut Cx<'_>) {
         if let Some(index) = self.position(number)
             && self.requests[index].stage == Stage::Waiting
@@ -95,7 +100,7 @@ impl Coordinator {
         }
     }
 
-    /// A read took so long.
+    /// Records the latency of a read.
     pub(super) fn note_latency(&mut self, took: Span) {
         if matches!(self.settings.speculative_retry, Speculation::Percentile(_)) {
             self.latencies.push_front(took);
@@ -103,7 +108,8 @@ impl Coordinator {
         }
     }
 
-    /// How long so many of a thousand reads take at the most; `None`: too few are known.
+    /// Returns the read latency at the given quantile, in thousandths, or `None` if there are too
+    /// few samples.
     fn percentile(&self, per_mille: u32) -> Option<Span> {
         let mut sorted: Vec<Span> = self.latencies.iter().copied().collect();
         sorted.sort_unstable();
@@ -112,7 +118,8 @@ impl Coordinator {
         is_known.then(|| sorted[rank.saturating_sub(1)])
     }
 
-    /// Whether the records behind the answers to a read are known. Replicas whose digest is that of another record are asked for theirs.
+    /// Returns whether the full record is known for every response to a read. Replicas whose digest
+    /// does not match are asked for their record.
     pub(super) fn knows_records(&mut self, index: usize, cx: &mut Cx<'_>) -> bool {
         let request = &self.requests[index];
         if request.task.write.is_some() || request.asked.iter().all(|it| it.digest.is_none()) {

@@ -1,11 +1,13 @@
-//! Records: what a replica stores for a key.
+//! Records, which hold the data that a replica stores for a key.
 //!
-//! A record *is* its encoding. Replicas store it, send it and compare it far more often than they change it, so all copies share the
-//! same bytes, equal records are equal bytes, and what is asked of a record is read in place. Who changes one decodes it (`cells.rs`).
+//! A record is kept in encoded form, because replicas store, send and compare records far more
+//! often than they modify them. All copies share the same bytes, equal records have equal bytes,
+//! and queries read the encoding in place. A record is decoded only to be modified (see
+//! `cells.rs`).
 //!
 //! ```text
-//!   for each cell, by name:       name, versions        each with its length before it (u32, little-endian)
-//!   where contexts are pruned:    "t", update times
+//!   for each cell, by name:       name, versions        each prefixed with its length (u32, little-endian)
+//!   if contexts are pruned:       "t", update times
 //! ```
 
 use std::collections::BTreeMap;
@@ -21,32 +23,34 @@ use super::config::{Planted, Settings};
 use crate::kv::{CausalContext, Content};
 use crate::versioning::{EncodedVersions, PruneLimits, UpdateTimes, VersionVector};
 
-// Names of cells, in their order.
+// These are the cell names, in sort order.
 pub(super) const COUNTER: &[u8] = b"0";
 pub(super) const VALUE: &[u8] = b"1";
-/// Begins the names of the items of lists, in which a position follows.
+/// The prefix of the cell names of list items. It is followed by the item's position.
 pub(super) const ITEM: &[u8] = b"2";
-/// Begins the names of the elements of sets.
+/// The prefix of the cell names of set elements.
 pub(super) const MEMBER: &[u8] = b"3";
 
-/// Names the update times, which are no cell. It comes after all cells.
+/// The name under which update times are stored. This entry is not a cell, and it sorts after all
+/// cells.
 pub(super) const TIMES: &[u8] = b"t";
 
-// What a version is: the byte behind its timestamp.
+// These are the kinds of version. The kind is stored in the byte after the timestamp.
 pub(super) const PLAIN: u8 = 0;
 pub(super) const TOMBSTONE: u8 = 1;
 
-/// Bytes of a version before its payload: a timestamp and a kind.
+/// The size in bytes of a version's header, which consists of a timestamp and a kind.
 pub(super) const HEADER_BYTES: usize = 9;
 
-/// All versions of a key, by cell.
+/// All versions of a key, grouped by cell.
 #[derive(Clone, Default, PartialEq, Eq)]
 pub struct Record {
     encoding: Bytes,
 }
 
 impl Record {
-    /// Takes the bytes that an engine has stored; the error says what is wrong with them.
+    /// Validates bytes read from an engine and wraps them in a record. An error describes what is
+    /// wrong with the bytes.
     pub(super) fn decode(encoding: Bytes) -> Result<Self, String> {
         let mut parts = Parts(&encoding);
         let mut last_name = None;
@@ -64,17 +68,17 @@ impl Record {
         }
     }
 
-    /// Takes bytes that are known to be a record.
+    /// Wraps bytes that are already known to be a valid record.
     pub(super) fn checked(encoding: Bytes) -> Self {
         Self { encoding }
     }
 
-    /// The record as engines store it.
+    /// Returns the record's encoding, as stored by engines.
     pub(super) fn encoding(&self) -> &Bytes {
         &self.encoding
     }
 
-    /// Everything but the update times.
+    /// Returns the record's cells, which exclude the update times.
     pub(super) fn cells(&self) -> impl Iterator<Item = (&[u8], EncodedVersions<'_>)> {
         let rows = Parts(&self.encoding).rows();
         let cells = rows.take_while(|(name, _)| *name != TIMES);
@@ -86,7 +90,8 @@ impl Record {
         cells.find_map(|(it, cell)| (it == name).then_some(cell))
     }
 
-    /// When each actor last wrote the key; empty where contexts are not pruned.
+    /// Returns the time at which each actor last wrote the key. The result is empty if contexts are
+    /// not pruned.
     pub(super) fn times(&self) -> UpdateTimes {
         let mut rows = Parts(&self.encoding).rows();
         let times = rows.find(|(name, _)| *name == TIMES);
@@ -95,8 +100,9 @@ impl Record {
         })
     }
 
-    /// What a client reads; `None`: nothing was written, or it was deleted. A key that was used as several types is read as a set or a
-    /// list first, then as a counter.
+    /// Returns the content that a client reads, or `None` if the key was never written or has been
+    /// deleted. If a key was used as several types, a set or a list takes precedence, followed by a
+    /// counter.
     pub fn content(&self) -> Option<Content> {
         let elements = self.cells().filter(|(name, _)| *name >= ITEM);
         let elements = elements.filter_map(|(_, cell)| self.live(cell).next());
@@ -112,7 +118,7 @@ impl Record {
         }
         let mut values: Vec<Bytes> = self.live(self.cell(VALUE)?).collect();
         values.sort_unstable();
-        // A retried write is the same value under two dots.
+        // A retried write stores the same value under two dots.
         values.dedup();
         match values.len() {
             0 => None,
@@ -121,18 +127,19 @@ impl Record {
         }
     }
 
-    /// The payloads of a cell's versions, but for tombstones.
+    /// Returns the payloads of a cell's versions, excluding tombstones.
     fn live<'a>(&'a self, cell: EncodedVersions<'a>) -> impl Iterator<Item = Bytes> + 'a {
         let live = cell.values().filter(|version| !is_tombstone(version));
         live.map(|version| self.encoding.slice_ref(&version[HEADER_BYTES..]))
     }
 
-    /// How many values the key has beside each other.
+    /// Returns the number of sibling values of the key.
     pub(super) fn sibling_count(&self) -> usize {
         self.cell(VALUE).map_or(0, |cell| cell.values().count())
     }
 
-    /// Whether the key has the same value, or the same lack of one, in all of its versions. A retried write has two.
+    /// Returns whether all versions of the key have the same value or are all tombstones. A retried
+    /// write creates two versions with the same value.
     pub(super) fn is_one_value(&self) -> bool {
         let versions = self
             .cell(VALUE)
@@ -143,8 +150,9 @@ impl Record {
         values.all(|it| Some(it) == first)
     }
 
-    /// What a client that has read this sends with its next write. A pruned context lacks replicas whose writes are old, and so the write
-    /// that it comes with does not replace theirs: they stay as *false siblings*.
+    /// Returns the causal context that a client sends with its next write after reading this
+    /// record. A pruned context omits replicas whose writes are old. The next write therefore does
+    /// not replace their values, which remain as *false siblings*.
     pub(super) fn context(&self, settings: &Settings) -> CausalContext {
         let context = self.cell(VALUE).map(EncodedVersions::context);
         let mut context: VersionVector = context.unwrap_or_default();
@@ -166,13 +174,14 @@ impl Record {
         CausalContext(bytes.into())
     }
 
-    /// When the last of its values was deleted; `None`: it has a value, or never had one.
+    /// Returns the time at which the record's last value was deleted, or `None` if it still has a
+    /// value or never had one.
     pub(super) fn deleted_at(&self) -> Option<WallTime> {
         let is_deleted = self.versions().all(is_tombstone);
         is_deleted.then(|| self.versions().map(timestamp).max())?
     }
 
-    /// When it was last written.
+    /// Returns the time of the record's latest write.
     fn latest(&self) -> WallTime {
         let latest = self.versions().map(timestamp).max();
         latest.unwrap_or(WallTime::from_nanos(0))
@@ -182,19 +191,20 @@ impl Record {
         self.cells().flat_map(|(_, cell)| cell.values())
     }
 
-    /// A hash that is equal for equal records.
+    /// Returns a hash that is equal for equal records.
     pub(super) fn digest(&self) -> u64 {
         xxh3_64(&self.encoding)
     }
 
-    /// Whether it has everything that another has, so that merging that would change nothing.
+    /// Returns whether this record includes everything in `other`, so that merging `other` would
+    /// have no effect.
     pub(super) fn covers(&self, other: &Self) -> bool {
         self.covers_versions(other) && self.times() == other.times()
     }
 
-    /// Whether it has every version of another record, or a later one.
+    /// Returns whether this record contains or supersedes every version in `other`.
     pub(super) fn covers_versions(&self, other: &Self) -> bool {
-        // Both are sorted by name.
+        // The cells of both records are sorted by name.
         let mut own = self.cells();
         other.cells().all(|(name, cell)| {
             let found = own.find(|(it, _)| *it >= name);
@@ -202,12 +212,13 @@ impl Record {
         })
     }
 
-    /// Whether it holds a set or a list, whose cells change one at a time.
+    /// Returns whether the record holds a set or a list, whose cells change one at a time.
     pub(super) fn has_elements(&self) -> bool {
         self.cells().any(|(name, _)| name >= ITEM)
     }
 
-    /// The cells that are new or changed since `old`, encoded as a record; `None` if a cell has disappeared.
+    /// Returns the cells that were added or changed since `old`, encoded as a record, or `None` if
+    /// a cell was removed.
     pub(super) fn patch_since(&self, old: &Self) -> Option<Bytes> {
         let mut patch = Vec::new();
         let mut old_rows = Parts(&old.encoding).rows().peekable();
@@ -219,7 +230,8 @@ impl Record {
         old_rows.next().is_none().then(|| patch.into())
     }
 
-    /// Applies [patches](Self::patch_since) to a stored record; the error says what is wrong with their bytes.
+    /// Applies [patches](Self::patch_since) to a stored record. An error describes what is wrong
+    /// with the bytes.
     pub(super) fn replay(snapshot: &Bytes, patches: &[Bytes]) -> Result<Self, String> {
         let mut rows = BTreeMap::new();
         for part in std::iter::once(snapshot).chain(patches) {
@@ -233,7 +245,7 @@ impl Record {
         Ok(Self::checked(encoding.into()))
     }
 
-    /// Bytes on the wire.
+    /// Returns the record's size on the wire, in bytes.
     pub(super) fn size_bytes(&self) -> u32 {
         let cells = self.cells();
         let sizes = cells.map(|(name, cell)| 8 + name.len() + cell.size_bytes());
@@ -241,7 +253,7 @@ impl Record {
     }
 }
 
-/// What is empty adds nothing to a digest.
+/// Empty update times do not affect the digest.
 impl Hash for Record {
     fn hash<H: Hasher>(&self, state: &mut H) {
         self.cells().count().hash(state);
@@ -261,11 +273,11 @@ impl fmt::Debug for Record {
     }
 }
 
-/// Reads byte strings that have their lengths before them, as long as they are complete.
+/// An iterator over length-prefixed byte strings. It stops at the first incomplete string.
 struct Parts<'a>(&'a [u8]);
 
 impl<'a> Parts<'a> {
-    /// The names of cells with what follows each.
+    /// Iterates over the cell names, each paired with the data that follows it.
     fn rows(mut self) -> impl Iterator<Item = (&'a [u8], &'a [u8])> {
         std::iter::from_fn(move || Some((self.next()?, self.next()?)))
     }
@@ -288,7 +300,7 @@ fn push_row(name: &[u8], versions: &[u8], out: &mut Vec<u8>) {
     push_bytes(versions, out);
 }
 
-/// Checks what stands behind the name of a cell, or behind that of the update times.
+/// Validates the data in one row of a record. A row holds either a cell or the update times.
 fn check_row(name: &[u8], versions: &[u8]) -> Result<(), String> {
     if name == TIMES {
         let times = UpdateTimes::decode(versions).map_err(|error| error.to_string())?;
@@ -313,13 +325,13 @@ pub(super) fn is_tombstone(version: &[u8]) -> bool {
     version[HEADER_BYTES - 1] == TOMBSTONE
 }
 
-/// A subtotal of a counter.
+/// Decodes a counter's subtotal.
 pub(super) fn number(bytes: &[u8]) -> i64 {
     bytes.try_into().map_or(0, i64::from_be_bytes)
 }
 
 impl Settings {
-    /// What a replica sends instead of a record.
+    /// Returns the digest that a replica sends instead of the full record.
     pub(super) fn digest(&self, record: &Record) -> u64 {
         match self.planted {
             Planted::DigestTimes => record.latest().as_nanos(),

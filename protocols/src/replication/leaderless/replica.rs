@@ -1,4 +1,5 @@
-//! A replica: stores records, coordinates requests, hands hints over and compares hash trees.
+//! The leaderless replica, which stores records, coordinates requests, delivers hints and compares
+//! hash trees.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -22,37 +23,37 @@ use crate::kv::{CausalContext, Operation};
 use crate::replication::node_role::NodeRole;
 use crate::versioning::ActorId;
 
-/// A replica.
+/// A replica in a leaderless cluster.
 #[derive(Clone)]
 pub struct Replica {
     pub(super) config: ReplicaConfig,
-    /// Those of its cluster.
+    /// The sequence of hash rings for the replica's cluster.
     pub(super) rings: Arc<Rings>,
     pub(super) store: Store,
     pub(super) coordinator: Coordinator,
     pub(super) id: NodeId,
-    /// Names the writes that it accepts, in this life.
+    /// The actor identifier for the writes that this incarnation of the replica accepts.
     pub(super) actor: ActorId,
-    /// With whom it compares hash trees next.
+    /// The cursor that selects the next replica to compare hash trees with.
     pub(super) next_peer: u32,
-    /// Whether a timer for handing hints over is set.
+    /// Whether a hinted handoff timer is set.
     pub(super) hands_over: bool,
-    /// The last key whose hint was sent, where not all are sent at a time.
+    /// The last key whose hint was sent. It is used when the number of hints per round is limited.
     pub(super) handed_over: Bytes,
     /// The hints that were sent and have not changed since.
     pub(super) hints_sent: BTreeSet<(Bytes, NodeId)>,
-    /// When each replica first missed a write after its last message.
+    /// For each replica, the time at which it first missed a write since it was last heard from.
     pub(super) silent_since: BTreeMap<NodeId, LocalInstant>,
-    /// The tombstones that wait for other replicas, by key.
+    /// The tombstones that cannot be removed until other replicas respond, by key.
     pub(super) removals: BTreeMap<Bytes, PendingRemoval>,
-    /// What it has heard of the others, and its own heartbeat.
+    /// The gossip received about other replicas, and this replica's own heartbeat.
     pub(super) rumours: Rumours,
     pub(super) heartbeat: u64,
-    /// The segments that a change gives to it.
+    /// The transfer of newly assigned segments, if one is in progress.
     pub(super) transfer: Option<Transfer>,
-    /// The change that it sees through.
+    /// The state of the ring change that this replica is leading, if any.
     pub(super) leads: Option<Announcement>,
-    /// What it has to send to other clusters.
+    /// The writes that must be forwarded to other clusters.
     pub(super) forwards: Forwards,
 }
 
@@ -148,7 +149,8 @@ impl NodeRole<Node> for Replica {
 }
 
 impl Replica {
-    /// No dot may be used twice. See the invariants of the [module](super).
+    /// Chooses a new actor identifier, so that no dot is used twice. See the invariants in the
+    /// [module](super) documentation.
     pub(super) fn draw_actor(&mut self, cx: &mut Cx<'_>) {
         self.actor = match self.config.settings.planted {
             Planted::ReuseDots => ActorId(self.id.0),
@@ -156,7 +158,7 @@ impl Replica {
         };
     }
 
-    /// Handles what the coordinator of this node has sent to it.
+    /// Handles the messages that this node's coordinator has sent to the node itself.
     fn receive_own(&mut self, cx: &mut Cx<'_>) -> Handled {
         while let Some(message) = self.coordinator.to_self.pop_front() {
             self.receive(self.id, message, cx)?;
@@ -249,7 +251,8 @@ impl Replica {
                 self.take_in((from, call), (key, record), cx);
                 Ok(())
             }
-            // From the replica of another cluster that has taken a write. After a failure it is sent again.
+            // A replica of another cluster has accepted a forwarded write. If the write had failed,
+            // it would be resent.
             Message::Done { call, .. } => {
                 self.on_forwarded(call);
                 Ok(())
@@ -258,7 +261,8 @@ impl Replica {
         }
     }
 
-    /// Where no later read may miss what this one returns, a crash must not take it back: it has to be durable.
+    /// Responds to a read. With blocking read repair, later reads must not miss the returned
+    /// record, so the response waits until the record is durable.
     fn answer_read(&mut self, to: NodeId, answer: Message, cx: &mut Cx<'_>) -> Handled {
         match self.config.settings.read_repair {
             ReadRepair::Blocking => self.acknowledge(Receipt::Read { to, answer }, cx),
@@ -279,7 +283,7 @@ impl Replica {
         Ok(())
     }
 
-    /// A client wants this replica to coordinate a request.
+    /// Starts coordinating a client's request.
     fn coordinate(&mut self, request: &Arc<Coordinate>, cx: &mut Cx<'_>) -> Handled {
         let Coordinate {
             client,
@@ -309,7 +313,7 @@ impl Replica {
         let mut write = None;
         let mut then = None;
         if let Operation::CompareAndSet { .. } = operation {
-            // First it is read.
+            // A compare-and-set starts by reading the current value.
             then = Some(Arc::clone(request));
         } else if !operation.is_read() {
             write = self.accept_write(request, &caller(None), cx)?;
@@ -327,7 +331,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Tells a client that its request has had no effect here.
+    /// Notifies a client that its request had no effect on this replica.
     pub(super) fn refuse(
         &mut self,
         caller: &Caller,
@@ -342,7 +346,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Answers a client, and keeps hints for replicas that a write has not reached.
+    /// Responds to the client, and stores hints for the replicas that a write did not reach.
     fn finish(&mut self, finished: Finished, cx: &mut Cx<'_>) -> Handled {
         if let Some(answer) = finished.answer {
             self.answer(answer, cx)?;
@@ -377,8 +381,9 @@ impl Replica {
         }
     }
 
-    /// Writes if the key still has the value that a client expects. Between the read and the write another coordinator can do the same:
-    /// a quorum alone does not make the two one step.
+    /// Writes the new value if the key has the value that the client expects. Another coordinator
+    /// can do the same between the read and the write, because quorums alone do not make the two
+    /// steps atomic.
     fn compare_and_set(
         &mut self,
         caller: &Caller,
@@ -404,10 +409,10 @@ impl Replica {
         self.coordinate(&Arc::new(put), cx)
     }
 
-    /// Merges a record into that of this replica.
+    /// Merges `record` into this replica's record for `key`.
     pub(super) fn merge(&mut self, key: &Bytes, record: &Record, cx: &mut Cx<'_>) -> Handled {
         let own = self.store.get(cx.disk(), key)?;
-        // Most often it is the same one.
+        // The two records are usually identical.
         if own == *record {
             return Ok(());
         }

@@ -1,8 +1,9 @@
-//! The consistent-hash ring: which replicas store which keys.
+//! The consistent-hash ring, which assigns keys to replicas.
 //!
-//! Each replica has several tokens, positions on a ring of 64-bit hashes. The hash of a key falls between two tokens, into a *segment*.
-//! Its replicas are the first distinct nodes clockwise from there, the next ones stand in when those are unreachable. When a replica
-//! joins or leaves, only the keys next to its tokens move (Karger et al., 1997).
+//! Each replica has several tokens, which are positions on a ring of 64-bit hashes. A key's hash
+//! falls into a *segment*, the range between two tokens. The key's replicas are the first distinct
+//! nodes clockwise from there, and the following nodes stand in for replicas that are unreachable.
+//! When a replica joins or leaves, only the keys next to its tokens move (Karger et al., 1997).
 //!
 //! ```text
 //!        n0        n2     n1         n0          n1       n2
@@ -18,22 +19,24 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::layout::{Copies, Layout};
 
-/// The ring of a cluster. See the [module](self).
+/// A cluster's consistent-hash ring. See the [module](self) documentation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ring {
     tokens: Tokens,
-    /// By node: whether it is a member.
+    /// Whether each node is a member, indexed by node.
     members: Vec<bool>,
     copies: usize,
-    /// The `copies` replicas of each segment, one segment after the other.
+    /// The replicas of all segments in segment order, with `copies` entries per segment.
     replicas: Vec<NodeId>,
-    /// By node: the segments that it replicates, in order.
+    /// The sorted list of segments that each node replicates, indexed by node.
     segments: Vec<Vec<Segment>>,
-    /// By segment. It takes tokens × members entries, so the rings of a cluster leave it empty and use `stand_ins`.
+    /// The fallback nodes of each segment. This table has tokens × members entries, so a cluster's
+    /// rings leave it empty and use `stand_ins` instead.
     fallbacks: Vec<Vec<NodeId>>,
 }
 
-/// The tokens of all nodes, in order. Each ends a segment, and what comes after the last belongs to the first. The rings of a cluster share them.
+/// The sorted tokens of all nodes, shared by all of a cluster's rings. Each token marks the end of
+/// a segment, and hashes after the last token belong to the first segment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Tokens(Arc<[(u64, NodeId)]>);
 
@@ -52,11 +55,12 @@ impl Tokens {
     }
 }
 
-/// A part of the ring, by its place in the order of hashes. All keys of a segment have the same replicas.
+/// A range of the ring, identified by its index in hash order. All keys in a segment have the same
+/// replicas.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Segment(pub u32);
 
-/// The hash of a key, which says where on the ring it lies.
+/// The hash of a key, which determines the key's position on the ring.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct KeyHash(pub(super) u64);
 
@@ -67,20 +71,22 @@ impl KeyHash {
 }
 
 impl Ring {
-    /// A ring of one replica for each entry of `sites`, which is its site. The copies of a key are spread over sites as evenly as
-    /// possible. It lists the [fallbacks](Self::fallbacks) of every segment, which takes memory for tokens × replicas entries.
+    /// Creates a ring with one replica for each entry in `sites`. Each entry specifies that
+    /// replica's site. The copies of a key are spread across sites as evenly as possible. The
+    /// [fallbacks](Self::fallbacks) of every segment are precomputed, which takes memory
+    /// proportional to tokens × replicas.
     ///
     /// # Panics
-    /// Without replicas, tokens or copies.
+    /// Panics if the number of replicas, tokens or copies is zero.
     pub fn new(sites: &[u32], virtual_nodes: u32, copies: u32) -> Self {
         Self::with_members(sites, &vec![true; sites.len()], virtual_nodes, copies)
     }
 
-    /// The same, where only some of the nodes are members. The tokens of the others divide the ring too, so that segments are the same
-    /// whoever is a member.
+    /// Creates a ring like `new`, but with only some of the nodes as members. The tokens of
+    /// non-members also divide the ring, so that the segments do not depend on the membership.
     ///
     /// # Panics
-    /// Without members, tokens or copies.
+    /// Panics if the number of members, tokens or copies is zero.
     pub fn with_members(sites: &[u32], members: &[bool], virtual_nodes: u32, copies: u32) -> Self {
         let layout = Layout {
             members: members.to_vec(),
@@ -94,12 +100,13 @@ impl Ring {
         ring
     }
 
-    /// A ring of a cluster. It takes memory for tokens × copies entries.
+    /// Creates the ring for one of a cluster's layouts. The ring uses memory proportional to tokens
+    /// × copies.
     pub(super) fn of_layout(tokens: Tokens, sites: &[u32], layout: &Layout) -> Self {
         let copies = layout.copy_count(sites);
         assert!(copies > 0, "a key has replicas");
         let mut candidates = Candidates::new(sites, layout, copies);
-        // The last segment continues clockwise with the first tokens.
+        // The last segment wraps around to the first tokens.
         for (_, node) in tokens.0.iter().rev() {
             candidates.prepend(*node);
         }
@@ -124,7 +131,7 @@ impl Ring {
         }
     }
 
-    /// The segment of a key.
+    /// Returns the segment that contains `key`.
     pub fn segment_of(&self, key: &[u8]) -> Segment {
         self.segment_at(KeyHash::of(key))
     }
@@ -134,17 +141,17 @@ impl Ring {
         Segment((index % self.tokens.0.len()) as u32)
     }
 
-    /// The replicas of a segment's keys.
+    /// Returns the replicas that store a segment's keys.
     pub fn replicas(&self, segment: Segment) -> &[NodeId] {
         &self.replicas[segment.0 as usize * self.copies..][..self.copies]
     }
 
-    /// The nodes that stand in for unreachable replicas, in order.
+    /// Returns the nodes that stand in for a segment's unreachable replicas, in order.
     pub fn fallbacks(&self, segment: Segment) -> &[NodeId] {
         &self.fallbacks[segment.0 as usize]
     }
 
-    /// The same nodes, found by walking the ring clockwise.
+    /// Returns the same nodes as `fallbacks`, but finds them by walking the ring clockwise.
     pub(super) fn stand_ins(&self, segment: Segment) -> impl Iterator<Item = NodeId> + '_ {
         let mut is_left = self.members.clone();
         for replica in self.replicas(segment) {
@@ -158,12 +165,12 @@ impl Ring {
             .take(count)
     }
 
-    /// All segments.
+    /// Returns all segments of the ring.
     pub fn segments(&self) -> impl Iterator<Item = Segment> + use<> {
         (0..self.tokens.0.len() as u32).map(Segment)
     }
 
-    /// The segments that a node replicates.
+    /// Returns the segments that a node replicates.
     pub fn segments_of(&self, node: NodeId) -> impl Iterator<Item = Segment> + '_ {
         self.segments
             .get(node.index())
@@ -172,7 +179,8 @@ impl Ring {
             .copied()
     }
 
-    /// Where a segment lies, in thousandths of the ring. The first one also covers what comes after the last token.
+    /// Returns the ranges that a segment covers, in thousandths of the ring. The first segment also
+    /// covers the range after the last token.
     pub fn extents(&self, segment: Segment) -> Vec<(u64, u64)> {
         let thousandth = |hash: u64| ((u128::from(hash) * 1000) >> 64) as u64;
         let end = |index: usize| self.tokens.0.get(index).map(|(end, _)| thousandth(*end));
@@ -188,22 +196,24 @@ impl Ring {
     }
 }
 
-/// The members that can become replicas of a segment, in clockwise order from its token. It is updated token by token, counterclockwise.
+/// The members that can become replicas of a segment, in clockwise order from the segment's token.
+/// The list is updated one token at a time, moving anticlockwise.
 struct Candidates {
-    /// By node: the index of its site in `sites`; `None` if it holds no copies.
+    /// For each node, the index of its site in `sites`, or `None` if the node holds no copies.
     site_of: Vec<Option<usize>>,
     sites: Vec<SiteQuota>,
     clockwise: Vec<NodeId>,
 }
 
 struct SiteQuota {
-    /// How many copies the site should have.
+    /// The number of copies that the site should have.
     share: usize,
-    /// How many it can have if other sites have fewer members than their share.
+    /// The maximum number of copies that the site can hold when other sites have too few members to
+    /// hold their share.
     most: usize,
-    /// How many of its nodes are among the candidates.
+    /// The number of the site's nodes among the candidates.
     listed: usize,
-    /// How many were chosen for the current segment.
+    /// The number of the site's nodes chosen for the current segment.
     chosen: usize,
 }
 
@@ -233,7 +243,7 @@ impl Candidates {
         }
     }
 
-    /// Moves on to the previous token, which belongs to this node.
+    /// Moves to the previous token, which belongs to `node`.
     fn prepend(&mut self, node: NodeId) {
         let Some(site) = self.site_of[node.index()] else {
             return;
@@ -259,7 +269,8 @@ impl Candidates {
         self.clockwise.insert(0, node);
     }
 
-    /// Chooses the first candidates, with no site above its share. If a site has too few members, the skipped candidates make up for them.
+    /// Chooses candidates in order, skipping any that would exceed their site's share. If a site
+    /// has too few members, the skipped candidates fill the remaining slots.
     fn choose(&mut self, replicas: &mut [NodeId]) {
         self.sites.iter_mut().for_each(|it| it.chosen = 0);
         let mut free = replicas.iter_mut();
@@ -315,7 +326,9 @@ mod tests {
         }
     }
 
-    /// The definition: walk the ring from the segment, take no more than a share from each site, and then take the others.
+    /// Computes the preference list directly from its definition. Walks the ring from the segment,
+    /// takes nodes from each site until that site's share is reached, and then appends the
+    /// remaining nodes.
     fn preference(ring: &Ring, segment: Segment, sites: &[u32]) -> Vec<NodeId> {
         let (before, after) = ring.tokens.0.split_at(segment.0 as usize);
         let mut order: Vec<NodeId> = Vec::new();

@@ -1,18 +1,20 @@
-//! The rings that a cluster has one after the other, while members join and leave.
+//! The sequence of rings that a cluster goes through as members join and leave.
 //!
-//! A change gives some segments of the ring to other replicas, in three steps:
+//! A change reassigns some segments of the ring to other replicas in three steps:
 //!
-//! | step | reads ask | writes go to | it ends when |
+//! | step | reads go to | writes go to | the step ends when |
 //! |---|---|---|---|
-//! | copying | the old replicas | both | the new replicas have what a majority of the old ones had |
-//! | moved | the new replicas | both | a majority of both knows |
-//! | settled | the new replicas | the new replicas | everyone knows |
+//! | copying | the old replicas | both | the new replicas have copied the data from a majority of the old ones |
+//! | moved | the new replicas | both | majorities of the old and the new replicas have adopted the step |
+//! | settled | the new replicas | the new replicas | all replicas have adopted the step |
 //!
-//! Every step has a number, the *epoch* of the ring, which requests carry. A replica refuses requests of earlier epochs. A step
-//! begins when a majority of the replicas of each key, old and new, have taken the one before, so coordinators that are two steps
-//! apart never both get their quorums. Quorums of neighbouring steps overlap.
+//! Every step has a number, the ring *epoch*, which is included in requests. A replica rejects
+//! requests from earlier epochs. A step begins once majorities of each key's old and new replicas
+//! have adopted the previous step, so two coordinators that are two steps apart can never both
+//! reach a quorum. The quorums of consecutive steps overlap.
 //!
-//! A new replication factor skips the first two steps. Nothing is copied, so quorums before and after it need not overlap until a repair.
+//! A change of replication factor skips the first two steps. No data is copied, so quorums before
+//! and after the change may not overlap until a repair has run.
 
 use std::borrow::Cow;
 
@@ -23,22 +25,23 @@ use super::extensions::Extensions;
 use super::layout::{Layout, Layouts, Transition};
 use super::ring::{KeyHash, Ring, Segment, Tokens};
 
-/// A replica that joins or leaves.
+/// A membership change, in which one replica joins or leaves.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Change {
-    /// When, counted from the beginning of the run. It waits for the change before it.
+    /// The time at which the change is scheduled, measured from the start of the run. A change does
+    /// not start until the previous one has finished.
     pub at: Span,
-    /// The replica.
+    /// The replica that joins or leaves.
     pub node: NodeId,
-    /// Whether it joins.
+    /// `true` if the replica joins, and `false` if it leaves.
     pub joins: bool,
 }
 
-/// How many steps the ring has taken.
+/// The version of the ring, which counts the steps taken so far.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct RingEpoch(pub u32);
 
-/// The steps of a change. See the [module](self).
+/// A step of a ring change. See the [module](self) documentation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Step {
     Copying,
@@ -47,7 +50,7 @@ pub(super) enum Step {
 }
 
 impl RingEpoch {
-    /// The epoch before the change of this number.
+    /// Returns the epoch that precedes the change with the given number.
     pub(super) fn before(change: u32) -> Self {
         Self(change * 3)
     }
@@ -64,13 +67,14 @@ impl RingEpoch {
         }
     }
 
-    /// How many changes are over.
+    /// Returns the number of completed changes.
     fn changes(self) -> usize {
         (self.0 / 3) as usize
     }
 }
 
-/// Which replicas are members before the first change, and after each. One that joins is no member before.
+/// Returns the initial membership, followed by the membership after each change. A replica whose
+/// first change is a join is not an initial member.
 pub fn members(changes: &[Change], replicas: usize) -> Vec<Vec<bool>> {
     let first_change = |node| changes.iter().find(|it| it.node == node);
     let is_first = |node| first_change(node).is_none_or(|it| !it.joins);
@@ -84,7 +88,7 @@ pub fn members(changes: &[Change], replicas: usize) -> Vec<Vec<bool>> {
     all
 }
 
-/// The replicas of a segment on some rings, without repeats.
+/// Returns the replicas of a segment on any of the given rings, without duplicates.
 pub(super) fn replicas_on(rings: &[Ring], segment: Segment) -> Cow<'_, [NodeId]> {
     if let [ring] = rings {
         return Cow::Borrowed(ring.replicas(segment));
@@ -98,22 +102,23 @@ pub(super) fn replicas_on(rings: &[Ring], segment: Segment) -> Cow<'_, [NodeId]>
     Cow::Owned(all)
 }
 
-/// All rings of a cluster, and who sees each change through.
+/// All rings of a cluster, and the leader of each change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Rings {
-    /// Before the first change, and after each.
+    /// The initial ring, followed by the ring after each change.
     rings: Vec<Ring>,
-    /// All replicas that are members at any time.
+    /// All replicas that are members at some point during the run.
     pub(super) nodes: Vec<NodeId>,
     pub(super) transitions: Vec<Transition>,
     leaders: Vec<NodeId>,
 }
 
 impl Rings {
-    /// The rings of a cluster with these settings, which has the replicas of one site or of all.
+    /// Builds the rings of the cluster in `site`, or of the cluster that spans all sites if `site`
+    /// is `None`.
     ///
     /// # Panics
-    /// If keys are left without a replica.
+    /// Panics if any layout leaves keys without a replica.
     pub(super) fn new(
         settings: &Settings,
         extensions: &Extensions,
@@ -140,7 +145,7 @@ impl Rings {
         }
     }
 
-    /// The segment of a key: the same on all rings.
+    /// Returns the segment that contains `key`, which is the same on all rings.
     pub fn segment_of(&self, key: &[u8]) -> Segment {
         self.rings[0].segment_of(key)
     }
@@ -149,12 +154,13 @@ impl Rings {
         self.rings[0].segment_at(key_hash)
     }
 
-    /// The ring after all changes.
+    /// Returns the final ring, after all changes.
     pub fn last(&self) -> &Ring {
         self.rings.last().expect("there is one")
     }
 
-    /// The ring after the changes that are due by a time, counted from the start of the run.
+    /// Returns the ring that results from all changes scheduled up to time `at`, measured from the
+    /// start of the run.
     pub(super) fn planned_at(&self, at: Span) -> &Ring {
         &self.rings[self
             .transitions
@@ -163,7 +169,9 @@ impl Rings {
             .count()]
     }
 
-    /// The ring on which a client looks for a coordinator. Like a driver that follows schema changes, it knows of a new replication factor in time.
+    /// Returns the ring that a client uses to choose a coordinator. Like a driver that tracks
+    /// schema changes, the client learns of a new replication factor at the time scheduled for the
+    /// change.
     pub(super) fn of_routing(&self, epoch: RingEpoch, now: Span) -> &Ring {
         let is_due = |it: &&Transition| matches!(it, Transition::Replication(at) if *at <= now);
         match self.transitions[epoch.changes()..]
@@ -176,25 +184,25 @@ impl Rings {
         }
     }
 
-    /// The ring whose replicas answer reads.
+    /// Returns the ring whose replicas serve reads.
     pub(super) fn of_reads(&self, epoch: RingEpoch) -> &Ring {
         let has_moved = epoch.step() == Step::Moved;
         &self.rings[epoch.changes() + usize::from(has_moved)]
     }
 
-    /// The rings whose replicas store writes.
+    /// Returns the rings whose replicas store writes.
     pub(super) fn of_writes(&self, epoch: RingEpoch) -> &[Ring] {
         let first = epoch.changes();
         let is_settled = epoch.step() == Step::Settled;
         &self.rings[first..=first + usize::from(!is_settled)]
     }
 
-    /// Who stores writes to a segment.
+    /// Returns the replicas that store writes to a segment.
     pub(super) fn replicas(&self, epoch: RingEpoch, segment: Segment) -> Cow<'_, [NodeId]> {
         replicas_on(self.of_writes(epoch), segment)
     }
 
-    /// The segments that a node stores.
+    /// Returns the segments that a node stores.
     pub(super) fn segments_of(
         &self,
         epoch: RingEpoch,
@@ -207,8 +215,9 @@ impl Rings {
         segments.into_iter()
     }
 
-    /// The segments that a node gets in a change, each with its old replicas: first those that give it away, which may have writes that
-    /// nobody else has.
+    /// Returns the segments that a node gains in a change, each paired with its old replicas.
+    /// Replicas that are giving up the segment are listed first, because they may have writes that
+    /// no other replica has.
     pub(super) fn gains(&self, epoch: RingEpoch, node: NodeId) -> Vec<(Segment, Vec<NodeId>)> {
         let [old, new] = self.of_writes(epoch) else {
             return Vec::new();
@@ -222,7 +231,8 @@ impl Rings {
         new.segments_of(node).filter(is_gain).map(gain).collect()
     }
 
-    /// Whether a majority of the replicas of each segment, old and new, are among some nodes.
+    /// Returns whether the nodes that satisfy `is_one` include majorities of both the old and the
+    /// new replicas of every segment.
     pub(super) fn is_majority(&self, epoch: RingEpoch, is_one: impl Fn(NodeId) -> bool) -> bool {
         let holds = |ring: &Ring, segment| {
             let replicas = ring.replicas(segment);
@@ -232,7 +242,8 @@ impl Rings {
         rings.all(|ring| ring.segments().all(|segment| holds(ring, segment)))
     }
 
-    /// Who sees the change through that an epoch belongs to: a replica that joins does it itself.
+    /// Returns the replica that leads the change to which `epoch` belongs. A joining replica leads
+    /// its own change.
     pub(super) fn leader(&self, epoch: RingEpoch) -> Option<NodeId> {
         let change = (epoch.0.checked_sub(1)? / 3) as usize;
         self.leaders.get(change).copied()

@@ -1,4 +1,4 @@
-//! The settings of a leaderless cluster, declared once. See [`settings`](crate::settings).
+//! The setting declarations for a leaderless cluster. See [`settings`](crate::settings).
 
 use super::config::{Conflicts, Coordination, Hints, ReadRepair, ReadsAsk, Settings};
 use super::extensions::{Extensions, Timestamps};
@@ -173,7 +173,7 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
 ];
 
-/// The settings of [`Extensions`], which a file lists after the others.
+/// The settings stored in [`Extensions`], which are written to a file after the other settings.
 pub const EXTENSIONS: &[Setting<Extensions>] = &[
     structured!(
         "replication",

@@ -1,4 +1,4 @@
-//! What a replica keeps on its disk: records, and hints for unreachable replicas.
+//! A replica's on-disk storage, which holds records and hints for unreachable replicas.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -21,22 +21,23 @@ use crate::storage::{
     open_engine,
 };
 
-/// Hints are stored under this prefix and their key. Users' keys begin with another letter.
+/// The engine key prefix for hints. It is followed by the key that the hint refers to. User keys
+/// have a different prefix.
 const HINT: u8 = b'h';
 
-/// Begins the keys of the records of strict hints, in which a replica and a key follow.
+/// The engine key prefix for strict hint records. It is followed by a replica ID and a key.
 const HINTED_RECORD: u8 = b'r';
 
-/// Begins the keys of backups, in which a number and the key of a record follow.
+/// The engine key prefix for backups. It is followed by a backup number and a record's key.
 const BACKUP: u8 = b'b';
 
-/// How many records of a backup are written at a time.
+/// The number of backup records written in each batch.
 const BATCH_RECORDS: usize = 1_000;
 
-/// Where the epoch of the ring is stored.
+/// The key under which the ring epoch is stored.
 const EPOCH: &[u8] = b"e";
 
-/// How many of the latest records views show.
+/// The number of recently written records that views show.
 const LATEST_MAX: usize = 4;
 
 /// The storage of a replica.
@@ -46,43 +47,43 @@ pub(super) struct Store {
     rings: Arc<Rings>,
     start: StartStatus,
     pub(super) tree: HashTree,
-    /// By key: the replicas that should get its record.
+    /// The stored hints, which map each key to the replicas that should receive its record.
     pub(super) hints: BTreeMap<Bytes, Vec<NodeId>>,
-    /// The engine's key of what was read last, kept for its memory.
+    /// A buffer for the engine key of a read, reused to avoid allocations.
     probe: Vec<u8>,
-    /// What was written last, newest first.
+    /// The most recently written records, newest first.
     pub(super) latest: VecDeque<(Bytes, Record)>,
-    /// Large sets and lists.
+    /// The journals of large sets and lists.
     journals: Journals<Record>,
     written: Lsn,
     receipts: Receipts<Receipt>,
 }
 
-/// What to send once a write is durable.
+/// A message to send once a write is durable.
 #[derive(Clone, Debug)]
 pub(super) enum Receipt {
-    /// To the coordinator of a request.
+    /// Acknowledges a write to the coordinator of the request.
     Stored { to: NodeId, request: u64 },
-    /// Nobody asked for it.
+    /// Sends nothing, because no node is waiting for the write.
     None,
-    /// To a node that has handed over a hint.
+    /// Acknowledges a hint to the node that delivered it.
     HandedOver { to: NodeId, key: Bytes },
-    /// To the leader of a change of the ring.
+    /// Notifies the leader of a ring change that this replica has adopted a step.
     Adopted { to: NodeId, epoch: RingEpoch },
-    /// To the same, once all segments are copied.
+    /// Notifies the leader of a ring change that all segments have been copied.
     Copied,
-    /// To a new replica of these segments.
+    /// Sends the records of these segments to their new replica.
     Range { to: NodeId, segments: Lacking },
-    /// To the coordinator of a read.
+    /// Sends the response to the coordinator of a read.
     Read { to: NodeId, answer: Message },
 }
 
-/// What a replica goes on with when it starts.
+/// The state that a replica recovers from its disk at startup.
 #[derive(Default)]
 pub(super) struct Found {
-    /// The last step of the ring that it had taken.
+    /// The last ring epoch that the replica had adopted.
     pub(super) epoch: RingEpoch,
-    /// Keys of which only a tombstone is left, and when they were deleted.
+    /// The keys that have only a tombstone, each with the time of its deletion.
     pub(super) tombstones: Vec<(Bytes, WallTime)>,
 }
 
@@ -144,7 +145,7 @@ impl Store {
         Ok(rows)
     }
 
-    /// Replaces the snapshots of records that have a journal by their current state.
+    /// Replaces the snapshots of journalled records with their current state.
     fn bring_up_to_date(&self, rows: &mut [Row]) {
         for row in rows {
             if let Some(record) = user_key(&row.key).and_then(|key| self.journals.get(key)) {
@@ -153,14 +154,14 @@ impl Store {
         }
     }
 
-    /// A key has a record with this digest now.
+    /// Updates the hash tree with the new digest of a key's record.
     fn index(&mut self, key: &Bytes, digest: Option<u64>) {
         let key_hash = KeyHash::of(key);
         let segment = self.rings.segment_at(key_hash);
         self.tree.set((segment, key_hash), key, digest);
     }
 
-    /// The record of a key; an empty one if there is none.
+    /// Returns the record for `key`, or an empty record if there is none.
     pub(super) fn get(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<Record, Halt> {
         if let Some(record) = self.journals.get(key) {
             return Ok(record.clone());
@@ -197,7 +198,7 @@ impl Store {
         Ok(())
     }
 
-    /// Removes a record without a trace.
+    /// Removes a record without leaving a tombstone.
     pub(super) fn remove(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<(), Halt> {
         let mut batch = self.journals.close(key);
         batch.push(Change::Delete(engine_key(key)));
@@ -207,7 +208,7 @@ impl Store {
         Ok(())
     }
 
-    /// Keeps or drops a hint.
+    /// Adds or removes a hint.
     pub(super) fn set_hint(
         &mut self,
         disk: &mut dyn Disk,
@@ -239,7 +240,8 @@ impl Store {
         Ok(())
     }
 
-    /// The writes of a key that a strict hint holds for a replica; an empty record if there is no such hint.
+    /// Returns the writes to `key` that are stored in a strict hint for `replica`, or an empty
+    /// record if there is no such hint.
     pub(super) fn hinted_record(
         &mut self,
         disk: &mut dyn Disk,
@@ -266,7 +268,7 @@ impl Store {
         Ok(())
     }
 
-    /// Remembers that the ring has taken a step.
+    /// Stores the new ring epoch.
     pub(super) fn set_epoch(&mut self, disk: &mut dyn Disk, epoch: RingEpoch) -> Result<(), Halt> {
         let value = Bytes::copy_from_slice(&epoch.0.to_le_bytes());
         let key = Bytes::from_static(EPOCH);
@@ -285,7 +287,7 @@ impl Store {
         self.write_all(disk, &copies.collect::<Vec<_>>())
     }
 
-    /// Replaces all records by those of a backup. Returns how many these are.
+    /// Replaces all records with those in a backup, and returns the number of records restored.
     pub(super) fn restore(&mut self, disk: &mut dyn Disk, number: u32) -> Result<u64, Halt> {
         let prefix = backup_prefix(number);
         let mut changes = Vec::new();
@@ -321,7 +323,8 @@ impl Store {
         Ok(())
     }
 
-    /// Sends a receipt once everything written so far is durable. Returns it if it can be sent now.
+    /// Queues a receipt until everything written so far is durable. If the receipt can be sent
+    /// immediately, returns it instead.
     pub(super) fn when_durable(
         &mut self,
         disk: &mut dyn Disk,
@@ -331,7 +334,7 @@ impl Store {
         Ok(self.receipts.add(receipt, &mut *self.engine, disk)?)
     }
 
-    /// A sync is done. Returns the receipts that can be sent now.
+    /// Handles a completed sync, and returns the receipts that can now be sent.
     pub(super) fn on_synced(
         &mut self,
         disk: &mut dyn Disk,
@@ -340,7 +343,7 @@ impl Store {
         Ok(self.receipts.on_synced(ticket, &mut *self.engine, disk)?)
     }
 
-    /// Whether receipts wait for a sync.
+    /// Returns whether any receipts are waiting for a sync.
     pub(super) fn is_busy(&self) -> bool {
         !self.receipts.is_empty()
     }
@@ -356,7 +359,7 @@ impl Store {
         self.engine.milestones()
     }
 
-    /// What clients would read of each key.
+    /// Returns each key with the content that clients would read.
     pub(super) fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {
         let rows = self.rows(disk).ok()?;
         let content = |row: &Row| {

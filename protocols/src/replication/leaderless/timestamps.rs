@@ -1,7 +1,8 @@
-//! Timestamps that clients give to their writes.
+//! Timestamps that clients assign to their writes.
 //!
-//! With last-write-wins, a request has no use for a causal context. A client's timestamp travels in its place, as the counter of a reserved actor.
-//! The write of a compare-and-set has none, so its coordinator stamps it.
+//! With last-write-wins, a request does not need a causal context. The context field carries the
+//! client's timestamp instead, encoded as the counter of a reserved actor. A compare-and-set write
+//! has no client timestamp, so its coordinator assigns one.
 
 use seedbed_sim::WallTime;
 
@@ -12,12 +13,12 @@ use crate::versioning::{ActorId, VersionVector};
 
 const CLIENT_CLOCK: ActorId = ActorId(u32::MAX);
 
-/// Whether clients stamp the writes that replicas coordinate.
+/// Returns whether clients assign the timestamps for writes that a replica coordinates.
 pub(super) fn come_from_clients(settings: &Settings, extensions: &Extensions) -> bool {
     extensions.timestamps == Timestamps::Client && settings.conflicts == Conflicts::LastWriteWins
 }
 
-/// A context that carries a timestamp.
+/// Returns a context that carries `timestamp`.
 pub(super) fn encode(timestamp: WallTime) -> CausalContext {
     let mut vector = VersionVector::default();
     vector.set(CLIENT_CLOCK, timestamp.as_nanos());
@@ -26,7 +27,7 @@ pub(super) fn encode(timestamp: WallTime) -> CausalContext {
     CausalContext(bytes.into())
 }
 
-/// The timestamp in a context, if it has one.
+/// Returns the timestamp carried by `context`, if any.
 pub(super) fn decode(context: &CausalContext) -> Option<WallTime> {
     let nanos = VersionVector::decode(&context.0).ok()?.get(CLIENT_CLOCK);
     (nanos > 0).then(|| WallTime::from_nanos(nanos))

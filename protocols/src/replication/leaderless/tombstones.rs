@@ -1,9 +1,11 @@
-//! Removing tombstones after their grace period.
+//! The removal of tombstones after their grace period.
 //!
-//! With strict quorums, a replica goes by its clock alone, as in Cassandra. A replica that is still unrepaired by then brings the value back.
+//! With strict quorums, a replica relies only on its clock, as in Cassandra. Any replica that has
+//! not been repaired by the end of the grace period resurrects the value.
 //!
-//! With sloppy quorums, it also waits until every replica of the key has the tombstone, as in Riak. A stand-in keeps the tombstone until it has
-//! delivered its hint. The replicas ask each other with the last two messages of [anti-entropy](super::anti_entropy):
+//! With sloppy quorums, a replica also waits until every replica of the key has the tombstone, as
+//! in Riak. A stand-in keeps the tombstone until it has delivered its hint. The replicas query each
+//! other with the last two messages of [anti-entropy](super::anti_entropy):
 //!
 //! ```text
 //!   n0 ──records: wants x──► n1 ──records: the tombstone, or nothing──► n0      n1 is confirmed
@@ -22,16 +24,16 @@ use super::note::Note;
 use super::record::Record;
 use super::replica::Replica;
 
-/// A tombstone whose grace period is over, and that other replicas may lack.
+/// A tombstone whose grace period has ended, but which other replicas may still lack.
 #[derive(Clone, Debug)]
 pub(super) struct PendingRemoval {
-    /// The replicas that have not confirmed it yet.
+    /// The replicas that have not yet confirmed the tombstone.
     unconfirmed: Vec<NodeId>,
     retry: TimerHandle,
 }
 
 impl Settings {
-    /// Whether a tombstone stays until all replicas of its key have it.
+    /// Returns whether a tombstone is kept until all replicas of its key have it.
     pub(super) fn confirms_tombstones(&self) -> bool {
         self.hints == Hints::Sloppy
             && self.tombstone_grace.is_some()
@@ -41,7 +43,8 @@ impl Settings {
 }
 
 impl Replica {
-    /// How much of a tombstone's grace period is left, by this node's clock; `None` if it never ends.
+    /// Returns the time left in a tombstone's grace period according to this node's clock, or
+    /// `None` if the period never ends.
     fn grace_left(&self, deleted_at: WallTime, cx: &Cx<'_>) -> Option<Span> {
         let settings = &self.config.settings;
         let grace = match settings.planted {
@@ -60,13 +63,14 @@ impl Replica {
         }
     }
 
-    /// Removes a tombstone if its grace period is over, or asks the other replicas whether they have it.
+    /// Removes a tombstone whose grace period has ended. If confirmation is required, first asks
+    /// the other replicas whether they have the tombstone.
     pub(super) fn reap(&mut self, key: &Bytes, cx: &mut Cx<'_>) -> Handled {
         let pending = self.cancel_removal(key, cx);
         let Some(deleted_at) = self.store.get(cx.disk(), key)?.deleted_at() else {
             return Ok(());
         };
-        // A clock may have been set back, or the key deleted again.
+        // The clock may have been set back, or the key may have been deleted again.
         if self.grace_left(deleted_at, cx) != Some(Span::ZERO) {
             self.reap_later(key.clone(), deleted_at, cx);
             return Ok(());
@@ -86,7 +90,7 @@ impl Replica {
         if unconfirmed.is_empty() && !has_hints {
             return self.remove_tombstone(key, cx);
         }
-        // There is no point in asking before the hints are delivered.
+        // There is no point in querying the replicas before the hints have been delivered.
         for replica in unconfirmed.iter().filter(|_| !has_hints) {
             let (records, wanted) = (Arc::from([]), Arc::from([key.clone()]));
             cx.send(*replica, Message::Records { records, wanted });
@@ -97,14 +101,15 @@ impl Replica {
         Ok(())
     }
 
-    /// Stops asking about a tombstone. Returns the replicas that had not confirmed it.
+    /// Cancels the pending removal of a tombstone, and returns the replicas that had not confirmed
+    /// it.
     pub(super) fn cancel_removal(&mut self, key: &Bytes, cx: &mut Cx<'_>) -> Option<Vec<NodeId>> {
         let pending = self.removals.remove(key)?;
         cx.cancel_timer(pending.retry);
         Some(pending.unconfirmed)
     }
 
-    /// Another replica has sent its record of a key, which may confirm a tombstone.
+    /// Handles another replica's record for a key, which may confirm a tombstone.
     pub(super) fn confirm_tombstone(
         &mut self,
         from: NodeId,

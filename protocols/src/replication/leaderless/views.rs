@@ -1,4 +1,5 @@
-//! What views show of a leaderless replica: its status, its latest records, and the writes that it keeps for others.
+//! The information that views show for a leaderless replica, including its status, its latest
+//! records and the writes that it holds for other replicas.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, NodeId};
@@ -128,7 +129,7 @@ impl Inspect for Replica {
     }
 }
 
-/// What a client would read of a record.
+/// Describes the content that a client would read from a record.
 fn in_words(record: &Record) -> String {
     let text = |bytes: &Bytes| format!("{:?}", String::from_utf8_lossy(bytes));
     let list = |all: &[Bytes]| all.iter().map(text).collect::<Vec<_>>().join(", ");

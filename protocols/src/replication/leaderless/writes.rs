@@ -1,8 +1,10 @@
-//! How a replica turns a client's update into the record that it coordinates.
+//! The conversion of a client's update into the record that a coordinator replicates.
 //!
-//! An update is applied to the current record, which only the key's replicas have. Another node therefore forwards it to one of them. But
-//! with level `any` or a sloppy quorum, a write must succeed while all of those are down. The node then applies it to an empty record, under an
-//! actor identifier that it uses only once. That is not possible for an update that has to see what it removes.
+//! An update is applied to the current record, which only the key's replicas have. Any other node
+//! therefore forwards the update to one of them. With level `any` or a sloppy quorum, however, a
+//! write must succeed even if all of those replicas are down. The node then applies the update to
+//! an empty record, under a single-use actor identifier. This is not possible for an update that
+//! must first read the values that it removes.
 
 use std::sync::Arc;
 
@@ -21,7 +23,8 @@ use crate::kv::{Level, Operation};
 use crate::versioning::ActorId;
 
 impl Replica {
-    /// Applies an update and returns the record to replicate; `None` if the request was forwarded or refused.
+    /// Applies an update and returns the record to replicate, or `None` if the request was
+    /// forwarded or refused.
     pub(super) fn accept_write(
         &mut self,
         request: &Arc<Coordinate>,
@@ -64,7 +67,8 @@ impl Replica {
             self.refuse(caller, Reason::Refused, (key, note::TOO_MANY_SIBLINGS), cx)?;
             return Ok(None);
         }
-        // With each write: the limit may have been crossed by one that another replica coordinated.
+        // Check the sibling count on every write, because a write coordinated by another replica
+        // may have taken it over the warning threshold.
         if siblings > settings.siblings_warning as usize {
             cx.note(Note::ManySiblings {
                 key: key.clone(),
@@ -78,7 +82,7 @@ impl Replica {
         Ok(Some(record))
     }
 
-    /// Whether this node coordinates a write although it is not a replica of the key.
+    /// Returns whether this node coordinates the write even though it is not a replica of the key.
     fn accepts_for_replicas(&self, request: &Coordinate) -> bool {
         let settings = &self.config.settings;
         let is_any = request.level == Level::Any;

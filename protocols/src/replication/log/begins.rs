@@ -1,4 +1,4 @@
-//! Where a log begins that was cut at its front.
+//! The record of where a log starts after its oldest entries have been dropped.
 
 use seedbed_sim::{Disk, DiskError, OpenMode};
 
@@ -7,17 +7,17 @@ use super::{EntryId, Epoch, FILE_NAME, LogIndex};
 use crate::storage::EngineError;
 use crate::storage::frame::{BadEnd, FileKind, FrameLog, FrameOptions};
 
-/// What the header of [`FILE_NAME`] says once the first entries are gone.
+/// The header fields of [`FILE_NAME`] after the oldest entries have been dropped.
 const FILE_KIND: FileKind = FileKind {
     magic: *b"seedrepl",
     version: 2,
     name: "a replicated log",
 };
 
-/// Bytes of the one payload.
+/// The size in bytes of the file's only payload.
 const PAYLOAD_BYTES: usize = 4 + 8 + 8;
 
-/// Which file is the first, and which entry comes before it.
+/// The start of a log, given by the number of its first file and the entry that precedes that file.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Begins {
     pub(super) number: u32,
@@ -25,13 +25,13 @@ pub(super) struct Begins {
 }
 
 impl Begins {
-    /// With the first entry of all.
+    /// The start of a log from which no entries have been dropped.
     pub(super) const AT_ONE: Self = Self {
         number: FIRST,
         before: EntryId::NONE,
     };
 
-    /// Reads what [`write`](Self::write) wrote.
+    /// Reads the record written by [`write`](Self::write).
     pub(super) fn read(disk: &mut dyn Disk) -> Result<Self, EngineError> {
         let mut begins = None;
         let mut read = |_, payload: &[u8]| {
@@ -48,7 +48,8 @@ impl Begins {
         begins.ok_or(nothing)
     }
 
-    /// Says it, durably, in the place of whatever said it before. This is the moment at which older entries are gone.
+    /// Durably records the start of the log, replacing the previous record. This is the commit
+    /// point for dropping older entries.
     pub(super) fn write(self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let options = FrameOptions::default();
         let mut file = FrameLog::create_unpublished(disk, FILE_NAME, &FILE_KIND, options)?;
@@ -61,7 +62,8 @@ impl Begins {
         Ok(disk.sync_dir()?)
     }
 
-    /// Removes files from before the beginning, which a crash has left or brought back.
+    /// Removes files that precede the start of the log, which a crash may have left behind or
+    /// restored.
     pub(super) fn remove_older(self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         for name in disk.list()? {
             let number = file_number(&name).filter(|number| *number != FIRST);
@@ -93,13 +95,13 @@ impl Begins {
     }
 }
 
-/// Whether a file of this name is part of a log.
+/// Returns whether `name` is the name of a log file.
 pub fn is_file_of_log(name: &str) -> bool {
     let name = name.strip_suffix(".new").unwrap_or(name);
     file_number(name).is_some()
 }
 
-/// Whether there is a file with this number.
+/// Returns whether the log file with the given number exists.
 pub(super) fn is_there(disk: &mut dyn Disk, number: u32) -> Result<bool, EngineError> {
     match disk.open(&file_name(number), OpenMode::Existing) {
         Ok(file) => {

@@ -1,4 +1,4 @@
-//! Entries as bytes. The [chapter](super) has the form.
+//! The byte encoding of log entries. The [parent module](super) describes the format.
 
 use std::sync::Arc;
 
@@ -8,7 +8,7 @@ use seedbed_sim::NodeId;
 use super::{Call, Entry, Epoch, LogIndex, Origin, Proposal};
 use crate::storage::{Change, KEY_BYTES_MAX, VALUE_BYTES_MAX};
 
-/// Bytes of an entry before its key, but for the length of the value.
+/// The size in bytes of the fields that precede an entry's key, excluding the value length.
 pub(super) const ENTRY_HEADER_BYTES: usize = 8 + 8 + 4 + 4 + 8 + 1 + 4;
 
 const TAG_DELETE: u8 = 0;
@@ -16,7 +16,7 @@ const TAG_PUT: u8 = 1;
 const TAG_DELETE_RANGE: u8 = 2;
 const TAG_DELETE_FROM: u8 = 3;
 
-/// Pushes `entry` to `out`.
+/// Appends the encoding of `entry` to `out`.
 pub(super) fn encode(entry: &Entry, out: &mut Vec<u8>) {
     let Proposal { origin, change } = &*entry.proposal;
     let (tag, key, second) = match change {
@@ -43,19 +43,19 @@ pub(super) fn encode(entry: &Entry, out: &mut Vec<u8>) {
     }
 }
 
-/// An entry as it stands in a payload.
+/// A borrowed view of an entry in a frame's payload.
 pub(super) struct View<'a> {
     pub(super) index: LogIndex,
     pub(super) epoch: Epoch,
     origin: Origin,
     tag: u8,
     key: &'a [u8],
-    /// The value of a put, the end of a range.
+    /// The value of a put, or the end key of a range delete.
     second: Option<&'a [u8]>,
 }
 
 impl View<'_> {
-    /// A copy that stands by itself.
+    /// Copies the view into an owned entry.
     pub(super) fn to_entry(&self) -> Entry {
         let key = Bytes::copy_from_slice(self.key);
         let second = self.second.map(Bytes::copy_from_slice);
@@ -76,7 +76,8 @@ impl View<'_> {
     }
 }
 
-/// Takes the next entry off `rest`; `None` at the end. The error says what is wrong with the bytes.
+/// Consumes the next entry from `rest`, or returns `None` at the end of the input. An error
+/// describes what is wrong with the bytes.
 pub(super) fn next<'a>(rest: &mut &'a [u8]) -> Result<Option<View<'a>>, String> {
     if rest.is_empty() {
         return Ok(None);

@@ -1,4 +1,4 @@
-//! What the log is made of.
+//! Log entries and the types that identify and group them.
 
 use std::fmt;
 use std::hash::{Hash, Hasher};
@@ -8,30 +8,31 @@ use seedbed_sim::NodeId;
 
 use crate::storage::Change;
 
-/// The place of an entry in the log, from 1. Zero stands before the first entry.
+/// The position of an entry in the log, starting at 1. Zero is the position before the first entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct LogIndex(pub u64);
 
 impl LogIndex {
-    /// Before the first entry.
+    /// The position before the first entry.
     pub const ZERO: Self = Self(0);
 
-    /// The next place.
+    /// Returns the next index.
     #[must_use]
     pub const fn next(self) -> Self {
         Self(self.0 + 1)
     }
 
-    /// The place before.
+    /// Returns the previous index.
     ///
     /// # Panics
-    /// At zero, before which there is none.
+    /// Panics if the index is zero.
     #[must_use]
     pub const fn before(self) -> Self {
         Self(self.0 - 1)
     }
 
-    /// How many entries come after `earlier` up to and with this one; none where `earlier` is not earlier.
+    /// Returns the number of entries after `earlier`, up to and including this one, or zero if
+    /// `earlier` is not before this index.
     pub const fn since(self, earlier: Self) -> u64 {
         self.0.saturating_sub(earlier.0)
     }
@@ -43,12 +44,12 @@ impl fmt::Display for LogIndex {
     }
 }
 
-/// The reign of one leader. What an earlier reign says is stale.
+/// The number of a leadership term. Information from an earlier epoch is stale.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Epoch(pub u64);
 
 impl Epoch {
-    /// The one after it.
+    /// Returns the next epoch.
     pub fn next(self) -> Self {
         Self(self.0 + 1)
     }
@@ -60,81 +61,85 @@ impl fmt::Display for Epoch {
     }
 }
 
-/// Names an entry for all time. Two logs that both have it agree up to it.
+/// An entry's permanent, unique identifier. Two logs that contain the same entry are identical up
+/// to that entry.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub struct EntryId {
-    /// Its place.
+    /// The entry's position in the log.
     pub index: LogIndex,
-    /// Its epoch.
+    /// The entry's epoch.
     pub epoch: Epoch,
 }
 
 impl EntryId {
-    /// What stands before the first entry.
+    /// The identifier of the position before the first entry.
     pub const NONE: Self = Self {
         index: LogIndex::ZERO,
         epoch: Epoch(0),
     };
 }
 
-/// One call of a client: a retry is the same call, and no two calls of one client are alike, not even across its
-/// restarts. Later calls are greater.
+/// The identifier of a client's call. It is unique within the client, even across restarts, and a
+/// retry reuses it. Later calls have greater identifiers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Call {
-    /// How many-th life of the client, from 1.
+    /// The client's incarnation number, starting at 1.
     pub session: u32,
-    /// How many-th call in that life, from 1.
+    /// The call's sequence number within the incarnation, starting at 1.
     pub number: u64,
 }
 
-/// Prints as `2.17`: call 17 of session 2.
+/// Formats call 17 of session 2 as `2.17`.
 impl fmt::Display for Call {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}.{}", self.session, self.number)
     }
 }
 
-/// Whose write an entry is.
+/// The client and call that an entry came from.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Origin {
     /// The client's node.
     pub client: NodeId,
-    /// Which of its calls.
+    /// The client's call.
     pub call: Call,
 }
 
-/// What a client wants done. It is made once, and shared by every message and every replica that holds it.
+/// A change that a client has requested. It is created once and shared by all messages and replicas
+/// that hold it.
 #[derive(Debug, PartialEq, Eq, Hash)]
 pub struct Proposal {
-    /// Whose it is.
+    /// The client and call that requested the change.
     pub origin: Origin,
-    /// The change, its key as engines [store](crate::replication::state::engine_key) it.
+    /// The change, with its key in the form that engines
+    /// [store](crate::replication::state::engine_key).
     pub change: Change,
 }
 
-/// An entry of the log. It never changes, and neither does its place.
+/// A log entry. Its contents and its position never change.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Entry {
-    /// Its place.
+    /// The entry's position in the log.
     pub index: LogIndex,
-    /// The reign in which the leader took it in.
+    /// The epoch in which the leader accepted the entry.
     pub epoch: Epoch,
-    /// What it does, and for whom.
+    /// The change and its origin.
     pub proposal: Arc<Proposal>,
 }
 
 impl Entry {
-    /// Bytes it takes in the log file and on the wire.
+    /// Returns the entry's size in bytes, both in the log file and on the wire.
     pub fn size_bytes(&self) -> u32 {
         self.proposal.size_bytes()
     }
 
-    /// Pushes its bytes to `out`, as the log's files have them.
+    /// Appends the entry to `out`, in the encoding used by log files.
     pub fn encode(&self, out: &mut Vec<u8>) {
         super::codec::encode(self, out);
     }
 
-    /// The entry that these bytes are, and nothing else. The error says what is wrong with them.
+    /// Decodes an entry that occupies all of `bytes`. An error describes what is wrong with the
+    /// bytes.
     pub fn decode(mut bytes: &[u8]) -> Result<Self, String> {
         match super::codec::next(&mut bytes)? {
             Some(entry) if bytes.is_empty() => Ok(entry.to_entry()),
@@ -144,11 +149,11 @@ impl Entry {
     }
 }
 
-/// The longest that a new key is longer than what it [begins with](Proposal::numbered).
+/// The maximum number of bytes that [numbering](Proposal::numbered) adds to a key.
 pub const NUMBER_BYTES_MAX: usize = 1 + 20;
 
 impl Proposal {
-    /// The same with a key of its own: a slash and this number are added to it.
+    /// Returns a copy of the proposal with a slash and `number` appended to its key.
     #[must_use]
     pub fn numbered(&self, number: LogIndex) -> Self {
         let change = match &self.change {
@@ -165,7 +170,7 @@ impl Proposal {
         }
     }
 
-    /// Bytes it takes as an entry.
+    /// Returns the size in bytes of the proposal when it is encoded as an entry.
     pub fn size_bytes(&self) -> u32 {
         let (key, value) = match &self.change {
             Change::Put(key, value) => (key.len(), 4 + value.len()),
@@ -174,17 +179,17 @@ impl Proposal {
                 (from.len(), to.as_ref().map_or(0, |to| 4 + to.len()))
             }
         };
-        // Keys and values were checked against their bounds, so the sum fits.
+        // Keys and values have been checked against their size limits, so the sum fits in a `u32`.
         (super::codec::ENTRY_HEADER_BYTES + key + value) as u32
     }
 }
 
-/// Consecutive entries, at least one. Copies and parts share them: the batch that a leader keeps in memory is the batch
-/// that it ships to each follower.
+/// A non-empty batch of consecutive entries. Clones and slices share the underlying entries, so a
+/// leader can ship its in-memory batch to every follower without copying it.
 #[derive(Clone, Debug)]
 pub struct Entries {
     chunk: Arc<[Entry]>,
-    /// The place of the first, here so that a search need not follow the pointer.
+    /// The index of the first entry, cached so that searches need not follow the pointer.
     first: LogIndex,
     from: u32,
     to: u32,
@@ -192,10 +197,10 @@ pub struct Entries {
 }
 
 impl Entries {
-    /// These entries.
+    /// Creates a batch from the entries in `chunk`.
     ///
     /// # Panics
-    /// When there are none, or their places are not consecutive.
+    /// Panics if `chunk` is empty or its indexes are not consecutive.
     pub fn new(chunk: Arc<[Entry]>) -> Self {
         assert!(!chunk.is_empty(), "a batch of no entries");
         let consecutive = chunk
@@ -216,38 +221,38 @@ impl Entries {
         }
     }
 
-    /// The entries, in order.
+    /// Returns the entries in order.
     pub fn as_slice(&self) -> &[Entry] {
         &self.chunk[self.from as usize..self.to as usize]
     }
 
-    /// The place of the first.
+    /// Returns the index of the first entry.
     #[inline]
     pub fn first(&self) -> LogIndex {
         self.first
     }
 
-    /// The place of the last.
+    /// Returns the index of the last entry.
     #[inline]
     pub fn last(&self) -> LogIndex {
         LogIndex(self.first.0 + u64::from(self.to - self.from) - 1)
     }
 
-    /// How many there are; never zero.
+    /// Returns the number of entries, which is never zero.
     #[allow(clippy::len_without_is_empty, reason = "a batch is never empty")]
     pub fn len(&self) -> usize {
         (self.to - self.from) as usize
     }
 
-    /// Bytes they take in the log file and on the wire.
+    /// Returns the total size of the entries in bytes, both in the log file and on the wire.
     pub fn size_bytes(&self) -> u64 {
         self.size_bytes
     }
 
-    /// Those from `first` on as far as `limit` allows, and at least one.
+    /// Returns as many entries starting at `first` as `limit` allows, but always at least one.
     ///
     /// # Panics
-    /// When `first` is not among them.
+    /// Panics if `first` is not in the batch.
     #[must_use]
     pub fn part(&self, first: LogIndex, limit: Limit) -> Self {
         assert!(
@@ -289,12 +294,13 @@ impl Hash for Entries {
     }
 }
 
-/// How much at the most, whichever is reached first.
+/// A limit on both the number and the total size of entries. The limit is reached as soon as either
+/// maximum is reached.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Limit {
-    /// So many entries.
+    /// The maximum number of entries.
     pub entries: u64,
-    /// So many bytes of entries.
+    /// The maximum total size of the entries, in bytes.
     pub bytes: u64,
 }
 
@@ -305,7 +311,8 @@ impl Limit {
         bytes: u64::MAX,
     };
 
-    /// How many of `entries` fit, at least one where there is one, and their bytes.
+    /// Returns the number and total size of the leading `entries` that fit within the limit. The
+    /// first entry is always included.
     pub(super) fn fitting<'a>(self, entries: impl Iterator<Item = &'a Entry>) -> (usize, u64) {
         let (mut count, mut size_bytes) = (0, 0);
         for entry in entries {

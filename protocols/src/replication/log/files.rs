@@ -1,4 +1,5 @@
-//! Files that come and go: at the end of the log when one is full, or when entries are cut off; and at its front.
+//! The creation and removal of log files. A file is added when the last one is full, and files are
+//! removed when entries are truncated from the end or dropped from the front.
 
 use seedbed_sim::Disk;
 
@@ -9,8 +10,8 @@ use crate::storage::EngineError;
 use crate::storage::frame::{FrameLog, FrameOptions};
 
 impl ReplicatedLog {
-    /// Ends the file that is written, durably, and begins the next. (Of a sync that is under way nothing changes: what was
-    /// written after it began counts as durable with the next one.)
+    /// Durably closes the active file and starts the next one. A sync in progress is unaffected, so
+    /// entries written after it began count as durable only after the next sync.
     pub(super) fn begin_file(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         self.active.frames.append(disk, GOES_ON)?;
         self.active.frames.freeze(disk)?;
@@ -26,17 +27,19 @@ impl ReplicatedLog {
         Ok(())
     }
 
-    /// Cuts off all entries after `to`, durably. All that is left is durable.
+    /// Durably removes all entries after `to`. The remaining entries are then all durable.
     ///
     /// # Panics
-    /// When `to` stands in the middle of a frame: see [`Framing`](super::Framing); or when it is gone itself.
+    /// Panics if `to` is in the middle of a frame (see [`Framing`](super::Framing)) or has been
+    /// dropped.
     pub fn truncate(&mut self, disk: &mut dyn Disk, to: LogIndex) -> Result<(), EngineError> {
         if to >= self.written {
             return Ok(());
         }
         assert!(to >= self.before.index, "entry {to} is gone");
         self.remember_cut(to);
-        // Files that have nothing else go whole, the last first: so there is never one without those before it.
+        // Remove the files that hold only truncated entries, newest first, so that a crash never
+        // leaves a gap in the sequence of files.
         while self.active.before > to {
             let before = self.older.pop_back().expect("a file that begins earlier");
             std::mem::replace(&mut self.active, before).remove(disk)?;
@@ -50,28 +53,31 @@ impl ReplicatedLog {
         Ok(())
     }
 
-    /// The files that are not written any more, oldest first: the last entry of each, and its bytes.
+    /// Returns the last index and the size in bytes of each file that is no longer being written,
+    /// oldest first.
     pub fn full_files(&self) -> impl Iterator<Item = (LogIndex, u64)> {
         let next = self.older.iter().skip(1).chain([&self.active]);
         let files = self.older.iter().zip(next);
         files.map(|(file, next)| (next.before, file.frames.end()))
     }
 
-    /// Bytes of all files.
+    /// Returns the total size of all log files, in bytes.
     pub fn file_bytes(&self) -> u64 {
         self.active.frames.end() + self.full_files().map(|(_, bytes)| bytes).sum::<u64>()
     }
 
-    /// Bytes of the files that have entries after `index`, and of the last one.
+    /// Returns the total size in bytes of the active file and of the other files that have entries
+    /// after `index`.
     pub fn bytes_after(&self, index: LogIndex) -> u64 {
         let later = self.full_files().filter(|(last, _)| *last > index);
         self.active.frames.end() + later.map(|(_, bytes)| bytes).sum::<u64>()
     }
 
-    /// Drops the files at the front that have no entry after `to`, durably. Whether there were any.
+    /// Durably drops the oldest files that have no entry after `to`, and returns whether any were
+    /// dropped.
     ///
     /// # Panics
-    /// When an entry up to `to` is not durable.
+    /// Panics if any entry up to `to` is not durable.
     pub fn drop_to(&mut self, disk: &mut dyn Disk, to: LogIndex) -> Result<bool, EngineError> {
         assert!(to <= self.durable, "only what is durable is dropped");
         let count = self.full_files().take_while(|(last, _)| *last <= to);
@@ -86,7 +92,8 @@ impl ReplicatedLog {
         };
         begins.write(disk)?;
         for dropped in self.older.drain(..count) {
-            // The name of the first has just been given to another file.
+            // The start record has just replaced the first file under the same name, so that file
+            // only needs to be closed.
             match dropped.number {
                 FIRST => dropped.frames.close(disk)?,
                 _ => dropped.remove(disk)?,

@@ -1,8 +1,8 @@
-//! The replicated log: one order of all changes, kept on the disk of every replica.
+//! The replicated log, a single sequence of all changes that every replica stores on disk.
 //!
-//! An entry is a change, the client call it came from, and its place. The log is the truth: an engine is only what the
-//! log's changes add up to, and can be made again from it. A replica stands at three positions, each at most the one
-//! before it:
+//! An entry consists of a change, the client call that caused it, and a position. The log is the
+//! source of truth. An engine holds only the result of applying the log, and can be rebuilt from
+//! it. A replica tracks three positions, with applied ≤ durable ≤ written:
 //!
 //! ```text
 //!      1   2   3   4   5   6   7   8   9
@@ -13,11 +13,12 @@
 //!           applied     durable     written        applied is kept by the engine: see `state`
 //! ```
 //!
-//! # The bytes
+//! # File format
 //!
-//! A file, [`FILE_NAME`], framed as [`frame`](crate::storage::frame) says, with the magic `seedrepl` and version 1. The
-//! payload of a frame is one or more entries: what a leader takes in singly, its followers write in batches as they come,
-//! so the files of two replicas differ where their logs do not. Numbers are little-endian:
+//! The log is stored in [`FILE_NAME`], in the format described in [`frame`](crate::storage::frame),
+//! with the magic string `seedrepl` and version 1. A frame's payload holds one or more entries. A
+//! leader writes entries one at a time, while followers write them in the batches in which they
+//! arrive, so two replicas with identical logs can have different files. Numbers are little-endian:
 //!
 //! ```text
 //!   0..8    u64   index                      32..33   u8    1: put, 0: delete
@@ -27,10 +28,11 @@
 //!   24..32  u64   its call in the session
 //! ```
 //!
-//! # Several files
+//! # Multiple files
 //!
-//! A log that is to be cut at its front ([`drop_to`](ReplicatedLog::drop_to)) is written in files of a
-//! [bounded length](ReplicatedLog::open_in_files), since a file can only be dropped whole:
+//! A log whose oldest entries will be dropped ([`drop_to`](ReplicatedLog::drop_to)) is split into
+//! files of [bounded length](ReplicatedLog::open_in_files), because only whole files can be
+//! dropped:
 //!
 //! ```text
 //!   replicated.log          replicated-00000002.log    replicated-00000003.log
@@ -40,32 +42,40 @@
 //!   begins after 1024       1025 … 2048 │ goes on      2049 …                       after drop_to(1024)
 //! ```
 //!
-//! The others have the magic `seedrseg` and version 1. A file is synced with its last frame, which says that the log *goes on*,
-//! before the next one is made: so where a file has a next one, a bad end of it is damage and no torn write. When the first
-//! entries go, [`FILE_NAME`] is replaced in one rename by a file of version 2, which has the number of the file that is now the
-//! first (u32) and the index and epoch of the entry before it (u64 each); the dropped files are removed after that, and what a
-//! crash leaves of them at the next start. The entry before the first is remembered, since followers that have
-//! it can go on from there.
+//! Files after the first have the magic string `seedrseg` and version 1. A full file ends with a
+//! *goes on* frame and is synced before the next file is created. An invalid tail in a file that
+//! has a successor is therefore corruption, not a torn write. When the oldest entries are dropped,
+//! a single rename replaces [`FILE_NAME`] with a version 2 file. That file holds the number of the
+//! new first file (u32), and the index and epoch of the preceding entry (u64 each). The dropped
+//! files are then removed, and any that survive a crash are removed at the next start. The
+//! preceding entry is recorded so that followers that have it can continue from there.
 //!
 //! # Memory
 //!
-//! The latest entries stay in memory, in batches that messages share; how many is bounded ([`RECENT`]). Older ones are
-//! read back from the file, by a sparse index of one mark for every [`MARK_EVERY_BYTES`]. So a follower that is far behind
-//! costs the leader reads, and no memory.
+//! A bounded number of recent entries ([`RECENT`]) stay in memory, in batches that are shared with
+//! messages. Older entries are read from the file through a sparse index with one mark per
+//! [`MARK_EVERY_BYTES`]. A follower that is far behind therefore costs the leader disk reads but no
+//! memory.
 //!
 //! # Invariants
 //!
-//! - Places are consecutive from 1, or from where the log was cut, in the files too; opening refuses files in which they are not.
-//! - One sync is under way at most. What is appended meanwhile goes with the next one (*group commit*).
-//! - An entry is durable here only once a sync that began after it was written is done.
-//! - Epochs never fall along the log. All entries of one epoch come from one leader, in its order: so two logs that have an
-//!   entry of the same place and epoch agree up to there, and where two logs part, one of them has to be
-//!   [cut](ReplicatedLog::truncate) at the end of an epoch of the other (Kafka finds the place in the same way: KIP-101).
-//!   A log that may have to be cut is written a frame an entry ([`Framing::Single`]), so that cutting it never takes away,
-//!   not even for the moment of a crash, what stands before the cut.
+//! - Indexes are consecutive, starting from 1 or from the point to which the log was dropped.
+//!   Opening the log rejects files that violate this.
+//! - At most one sync is in progress. Entries appended in the meantime are covered by the next sync
+//!   (*group commit*).
+//! - An entry counts as durable only after the completion of a sync that began after the entry was
+//!   written.
+//! - Epochs never decrease along the log, and all entries of an epoch come from one leader, in that
+//!   leader's order. Two logs that have an entry with the same index and epoch are therefore
+//!   identical up to that entry. If two logs diverge, one must be
+//!   [truncated](ReplicatedLog::truncate) at the end of an epoch of the other (Kafka finds this
+//!   position in the same way, see KIP-101). A log that may need truncation is written with one
+//!   entry per frame ([`Framing::Single`]), so that truncation never removes earlier entries, even
+//!   if a crash interrupts it.
 //!
-//! What real systems do and this does not: compress entries, use the files of dropped entries again (PostgreSQL renames
-//! them), write the log of the engine and that of replication as one (PostgreSQL's WAL).
+//! Unlike real systems, this log does not compress entries, reuse the files of dropped entries
+//! (PostgreSQL renames them), or combine the engine's log with the replication log (as PostgreSQL's
+//! WAL does).
 
 mod begins;
 mod codec;
@@ -95,72 +105,74 @@ use crate::inspect::Stretch;
 use crate::storage::frame::{FileKind, RecoveredLog};
 use crate::storage::{EngineError, Lsn};
 
-/// The log's file on a replica's disk, or the first of several.
+/// The name of the log file on a replica's disk, or of the first file if there are several.
 pub const FILE_NAME: &str = "replicated.log";
 
-/// What the header of the log's file says.
+/// The header fields that identify the log's first file.
 pub const FILE_KIND: FileKind = FileKind {
     magic: *b"seedrepl",
     version: 1,
     name: "a replicated log",
 };
 
-/// What the header of each further file says.
+/// The header fields that identify each subsequent file.
 pub const SEGMENT_KIND: FileKind = FileKind {
     magic: *b"seedrseg",
     version: 1,
     name: "a segment of a replicated log",
 };
 
-/// How much is kept in memory at the most, besides what is not applied yet. It is little, since entries are shipped as
-/// they become durable: only a follower that comes back is sent older ones. (In a simulation with many replicas it is
-/// also what keeps their logs in the processor's cache.)
+/// The limit on the entries kept in memory, excluding those that have not been applied yet. The
+/// limit is small because entries are shipped as soon as they are durable, and only a follower that
+/// reconnects needs older ones. In a simulation with many replicas, a small limit also keeps their
+/// logs in the processor's cache.
 pub const RECENT: Limit = Limit {
     entries: 256,
     bytes: 1 << 20,
 };
 
-/// How many bytes of the file lie between two marks of the sparse index, at least.
+/// The minimum distance in bytes between two marks of the sparse index.
 pub const MARK_EVERY_BYTES: u64 = 16 * 1024;
 
-/// The replicated log of one replica. See the [module](self).
+/// One replica's copy of the replicated log. See the [module](self) documentation.
 ///
-/// The disk is an argument of every call that needs it, and must be the same each time.
+/// Every method that needs the disk takes it as an argument, and must always be given the same
+/// disk.
 #[derive(Clone, Debug)]
 pub struct ReplicatedLog {
-    /// Files that are not written any more, oldest first.
+    /// The files that are no longer being written, oldest first.
     older: VecDeque<Segment>,
-    /// The one that is.
+    /// The file currently being written.
     active: Segment,
-    /// After how many bytes the next file is begun; `None`: never.
+    /// The size in bytes at which a new file is started, or `None` to use a single file.
     segment_bytes: Option<u64>,
-    /// The entry before the first that is here.
+    /// The entry that precedes the first retained entry.
     before: EntryId,
     written: LogIndex,
     durable: LogIndex,
-    /// The epochs that have entries, in order, each with its first. Of the epoch of the entry before the first that is here,
-    /// it is that one.
+    /// The epochs that have entries, in order, each paired with the index of its first entry. The
+    /// epoch that contains `before` is paired with the index of `before` instead.
     epochs: Vec<(Epoch, LogIndex)>,
     framing: Framing,
     recent: Recent,
     syncing: Option<Syncing>,
-    /// Of all entries that were appended since it was opened.
+    /// The total size in bytes of the entries appended since the log was opened.
     appended_bytes: u64,
-    /// What was last cut off its end since then.
+    /// The entries removed by the most recent truncation since the log was opened.
     cut_off: Vec<Stretch>,
 }
 
-/// How entries that are shipped together are written.
+/// The way in which a batch of shipped entries is divided into frames.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Framing {
-    /// In one frame.
+    /// The whole batch is written in one frame.
     #[default]
     Together,
-    /// In a frame each: the log can be cut between them.
+    /// Each entry is written in its own frame, so the log can be truncated after any entry.
     Single,
 }
 
-/// A sync that is under way.
+/// A sync in progress.
 #[derive(Clone, Copy, Debug)]
 struct Syncing {
     ticket: SyncTicket,
@@ -168,13 +180,15 @@ struct Syncing {
 }
 
 impl ReplicatedLog {
-    /// Opens the log's file, or makes it, and checks every entry in it. A torn tail is cut off and reported; damage
-    /// before it is refused. All that was found is durable when this returns.
+    /// Opens or creates the log file, and validates every entry. A torn tail is truncated and
+    /// reported, while earlier corruption is an error. All recovered entries are durable when this
+    /// function returns.
     pub fn open(disk: &mut dyn Disk) -> Result<(Self, RecoveredLog), EngineError> {
         Self::open_in_files(disk, None)
     }
 
-    /// The same of a log that is written in several files: the next one is begun once one has so many bytes.
+    /// Opens a log like `open`, but starts a new file whenever the current one reaches
+    /// `segment_bytes`.
     pub fn open_in_files(
         disk: &mut dyn Disk,
         segment_bytes: Option<u64>,
@@ -198,8 +212,9 @@ impl ReplicatedLog {
         Ok((log, found.report))
     }
 
-    /// Makes a log that begins after an entry, on a disk that has none: what the entries before it add up to has come in
-    /// another way. Durable when this returns.
+    /// Creates a log that starts after the entry `before`. The disk must not already contain a log,
+    /// and the state up to that entry must have been obtained by other means. The log is durable
+    /// when this function returns.
     pub fn begin_after(
         disk: &mut dyn Disk,
         before: EntryId,
@@ -212,16 +227,18 @@ impl ReplicatedLog {
         Ok(Self::open_in_files(disk, segment_bytes)?.0)
     }
 
-    /// The entry before the first that is here: what it adds up to, others have to know. Before the first of all there is none.
+    /// Returns the entry that precedes the first retained entry, or `EntryId::NONE` if the log is
+    /// complete. The state up to that entry must be stored elsewhere.
     #[inline]
     pub fn before(&self) -> EntryId {
         self.before
     }
 
-    /// The name of an entry that is here, or of that before the first.
+    /// Returns the identifier of a retained entry, or of the entry just before the first retained
+    /// one.
     ///
     /// # Panics
-    /// When it is neither.
+    /// Panics if `index` is outside that range.
     pub fn id_of(&self, index: LogIndex) -> EntryId {
         assert!(
             (self.before.index..=self.written).contains(&index),
@@ -234,36 +251,37 @@ impl ReplicatedLog {
         EntryId { index, epoch }
     }
 
-    /// Whether a log that ends with this entry can be brought up to this one by what is here: if it parts from this one, it
-    /// does so after the entries that are gone.
+    /// Returns whether the retained entries are enough to update another log that ends with the
+    /// entry `end`. This is possible only if the two logs agree on all the dropped entries.
     pub fn reaches_back_to(&self, end: EntryId) -> bool {
         end.index >= self.before.index && end.epoch >= self.before.epoch
     }
 
-    /// The last entry in the file, or the one before the first.
+    /// Returns the index of the last written entry. If the log is empty, returns the index of the
+    /// entry that precedes the start of the log.
     #[inline]
     pub fn written(&self) -> LogIndex {
         self.written
     }
 
-    /// The last entry that is known to be durable.
+    /// Returns the index of the last entry that is known to be durable.
     #[inline]
     pub fn durable(&self) -> LogIndex {
         self.durable
     }
 
-    /// The epoch of the last entry.
+    /// Returns the epoch of the last entry.
     pub fn last_epoch(&self) -> Epoch {
         last_epoch(&self.epochs)
     }
 
-    /// Bytes of all entries that were appended since the log was opened.
+    /// Returns the total size in bytes of the entries appended since the log was opened.
     #[inline]
     pub fn appended_bytes(&self) -> u64 {
         self.appended_bytes
     }
 
-    /// The entries after `after` by their epochs.
+    /// Returns the entries after `after`, grouped by epoch.
     pub fn stretches(&self, after: LogIndex) -> Vec<Stretch> {
         let nexts = self.epochs.iter().skip(1).map(|(_, first)| first.before());
         let ends = nexts.chain([self.written]);
@@ -277,13 +295,14 @@ impl ReplicatedLog {
         later.map(stretch).collect()
     }
 
-    /// What was last cut off its end since it was opened, by epochs. It is kept for people.
+    /// Returns the entries removed by the most recent truncation since the log was opened, grouped
+    /// by epoch. They are recorded only for display.
     pub fn cut_off(&self) -> &[Stretch] {
         &self.cut_off
     }
 
-    /// Remembers what goes with the next cut. A cut behind which nothing has been appended since the last one goes on with it:
-    /// a follower may have to rewind more than once.
+    /// Records the entries that a truncation to `to` will remove. Consecutive truncations with no
+    /// append in between are recorded as one, because a follower may have to rewind more than once.
     fn remember_cut(&mut self, to: LogIndex) {
         let mut cut = self.stretches(to);
         let goes_on = self
@@ -303,7 +322,8 @@ impl ReplicatedLog {
         self.cut_off = cut;
     }
 
-    /// The last epoch up to `epoch` that has entries here, and the last of these; zero and zero where there is none.
+    /// Returns the latest epoch that has entries in this log and is no later than `epoch`, together
+    /// with the index of its last entry. Both values are zero if there is no such epoch.
     pub fn end_of(&self, epoch: Epoch) -> (Epoch, LogIndex) {
         let after = self.epochs.partition_point(|(known, _)| *known <= epoch);
         let end = match self.epochs.get(after) {
@@ -314,17 +334,17 @@ impl ReplicatedLog {
         (last_epoch(&self.epochs[..after]), end)
     }
 
-    /// How entries are written that are shipped together.
+    /// Returns how batches of shipped entries are divided into frames.
     pub fn framing(&self) -> Framing {
         self.framing
     }
 
-    /// How entries are written from here on that are shipped together.
+    /// Sets how subsequent batches of shipped entries are divided into frames.
     pub fn set_framing(&mut self, framing: Framing) {
         self.framing = framing;
     }
 
-    /// Appends one entry at the end, and returns its place.
+    /// Appends one entry and returns its index.
     pub fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -342,10 +362,10 @@ impl ReplicatedLog {
         Ok(index)
     }
 
-    /// Appends entries that were shipped, in one frame.
+    /// Appends a batch of shipped entries, in a single frame by default.
     ///
     /// # Panics
-    /// When they do not follow the last one.
+    /// Panics if the entries do not directly follow the last entry of the log.
     pub fn append_all(&mut self, disk: &mut dyn Disk, entries: Entries) -> Result<(), EngineError> {
         assert_eq!(
             entries.first(),
@@ -379,12 +399,12 @@ impl ReplicatedLog {
         Ok(())
     }
 
-    /// Whether everything after `after` is in memory.
+    /// Returns whether all entries after `after` are in memory.
     pub fn is_recent(&self, after: LogIndex) -> bool {
         self.recent.holds(after)
     }
 
-    /// Begins to make what is written durable, unless it is, or a sync is under way.
+    /// Starts a sync, unless all written entries are durable or a sync is already in progress.
     pub fn begin_sync(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         if self.syncing.is_some() || self.durable == self.written {
             return Ok(());
@@ -397,7 +417,8 @@ impl ReplicatedLog {
         Ok(())
     }
 
-    /// A sync is done. `true` when it was the log's, and [`durable`](Self::durable) has moved.
+    /// Handles a completed sync. Returns `true` if this log started the sync, in which case
+    /// [`durable`](Self::durable) has advanced.
     pub fn on_synced(&mut self, ticket: SyncTicket) -> bool {
         let Some(done) = self.syncing.filter(|syncing| syncing.ticket == ticket) else {
             return false;
@@ -413,27 +434,29 @@ impl ReplicatedLog {
         self.recent.seal(to);
     }
 
-    /// The entries after `after` and up to `to`, which must be in memory: whatever is not applied is.
+    /// Returns the entries after `after`, up to and including `to`. They must be in memory, which
+    /// is always true of entries that have not been applied.
     ///
     /// # Panics
-    /// When they are not.
+    /// Panics if the entries are not in memory.
     pub fn recent(&self, after: LogIndex, to: LogIndex) -> impl Iterator<Item = &Entry> {
         self.recent.range(after, to)
     }
 
-    /// Lets go of what is in memory beyond its bound, as far as it is applied.
+    /// Evicts applied entries from memory until the memory limit is met.
     #[inline]
     pub fn forget_applied(&mut self, applied: LogIndex) {
         self.recent.shrink(RECENT, applied.min(self.durable));
     }
 
-    /// Durable entries from `first` on, as far as `limit` allows, and at least one: from memory, or from the file.
+    /// Reads durable entries starting at `first`, from memory or from the file. Returns as many as
+    /// `limit` allows, but always at least one.
     ///
     /// # Errors
-    /// [`EngineError::LogGone`] when it was dropped.
+    /// Returns [`EngineError::LogGone`] if the entry `first` has been dropped.
     ///
     /// # Panics
-    /// When the entry `first` is not durable, or is none.
+    /// Panics if `first` is not the index of a durable entry.
     pub fn read(
         &mut self,
         disk: &mut dyn Disk,
@@ -468,7 +491,7 @@ impl ReplicatedLog {
         Ok(Entries::new(found.into()))
     }
 
-    /// That the log has no entry `index`, though it should.
+    /// Returns an error reporting that the applied entry `index` is missing from the log.
     pub fn lacks(&self, index: LogIndex) -> EngineError {
         let what = format!(
             "the log ends with entry {}, but entry {index} was applied",
@@ -478,10 +501,11 @@ impl ReplicatedLog {
         frames.corrupt(frames.end(), &what)
     }
 
-    /// Reads the files from the entry `first` to their end, until `on_entry` breaks.
+    /// Reads entries from the files, starting at `first`, until the log ends or `on_entry` returns
+    /// `Break`.
     ///
     /// # Errors
-    /// [`EngineError::LogGone`] when it was dropped.
+    /// Returns [`EngineError::LogGone`] if the entry `first` has been dropped.
     pub fn walk(
         &mut self,
         disk: &mut dyn Disk,
@@ -506,12 +530,12 @@ impl ReplicatedLog {
     }
 }
 
-/// The last of some epochs with their first entries; zero where there is none.
+/// Returns the last epoch in `epochs`, or zero if the list is empty.
 fn last_epoch(epochs: &[(Epoch, LogIndex)]) -> Epoch {
     epochs.last().map_or(Epoch::default(), |(epoch, _)| *epoch)
 }
 
-/// Remembers that the entry `index` is of this epoch.
+/// Records that the entry `index` belongs to `epoch`.
 fn note_epoch(epochs: &mut Vec<(Epoch, LogIndex)>, epoch: Epoch, index: LogIndex) {
     if epochs.last().is_none_or(|(last, _)| *last < epoch) {
         epochs.push((epoch, index));

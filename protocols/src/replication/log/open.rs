@@ -1,4 +1,4 @@
-//! Reading a log back from its files.
+//! The recovery of a log from its files.
 
 use std::collections::VecDeque;
 
@@ -10,22 +10,23 @@ use super::{Epoch, FILE_KIND, LogIndex, SEGMENT_KIND, codec, last_epoch, note_ep
 use crate::storage::EngineError;
 use crate::storage::frame::{BadEnd, FrameLog, FrameOptions, RecoveredLog};
 
-/// What the files add up to.
+/// The log state recovered from the files.
 pub(super) struct Found {
     pub(super) begins: Begins,
-    /// At least one.
+    /// The log's files. There is always at least one.
     pub(super) segments: VecDeque<Segment>,
     pub(super) written: LogIndex,
     pub(super) epochs: Vec<(Epoch, LogIndex)>,
     pub(super) report: RecoveredLog,
 }
 
-/// Reads all files, or makes the first. Where `looks_ahead`, there may be several.
+/// Reads all log files, or creates the first one. If `looks_ahead` is set, the log may span several
+/// files.
 pub(super) fn read(disk: &mut dyn Disk, looks_ahead: bool) -> Result<Found, EngineError> {
     let mut begins = Begins::AT_ONE;
     let mut reader = Reader::after(begins);
     let first = match reader.read(disk, FIRST, looks_ahead) {
-        // It may say where a log begins that was cut at its front.
+        // The file may instead hold the start record of a log whose oldest entries were dropped.
         Err(foreign @ EngineError::Format { .. }) => {
             begins = Begins::read(disk).map_err(|error| match error {
                 EngineError::Format { .. } => foreign,
@@ -51,13 +52,13 @@ pub(super) fn read(disk: &mut dyn Disk, looks_ahead: bool) -> Result<Found, Engi
     })
 }
 
-/// What was read so far.
+/// The state accumulated while reading the log files.
 struct Reader {
     written: LogIndex,
     epochs: Vec<(Epoch, LogIndex)>,
-    /// Of the file that is being read.
+    /// The index marks of the file being read.
     marks: Vec<Mark>,
-    /// The file says that another one follows it.
+    /// Whether the current file ends with the marker indicating that another file follows.
     goes_on: bool,
     report: RecoveredLog,
 }
@@ -75,10 +76,10 @@ impl Reader {
         }
     }
 
-    /// Reads the next file, or makes it.
+    /// Reads the next file, or creates it if it does not exist.
     ///
-    /// A file that another one follows was durable to its end before that one was made: where its end is bad, that is damage
-    /// and no torn write.
+    /// A file that has a successor was fully durable before the successor was created. An invalid
+    /// tail in such a file is therefore corruption, not a torn write.
     fn read(
         &mut self,
         disk: &mut dyn Disk,
@@ -108,7 +109,8 @@ impl Reader {
             ));
         }
         if self.goes_on && !is_followed {
-            // A crash came before the next file was made. This one gets no more frames, and must not have a torn end.
+            // A crash occurred before the next file was created. This file receives no more frames,
+            // so it must not be left with a torn tail.
             frames.freeze(disk)?;
         }
         self.report = RecoveredLog {

@@ -1,24 +1,25 @@
-//! The latest entries, in memory.
+//! The in-memory cache of recent log entries.
 
 use std::collections::VecDeque;
 
 use super::{Entries, Entry, Limit, LogIndex};
 
-/// The latest entries: batches that are durable or came as batches, and behind them single ones that are neither.
+/// The most recent entries. Entries that are durable or that arrived in a batch are stored in
+/// batches. The remaining entries are stored individually after the batches.
 #[derive(Clone, Debug)]
 pub(super) struct Recent {
     /// Consecutive batches, oldest first.
     batches: VecDeque<Entries>,
-    /// What the batches hold.
+    /// The number and total size of the entries in the batches.
     held: Limit,
-    /// The entries after the batches, one by one.
+    /// The individual entries that follow the batches.
     single: Vec<Entry>,
-    /// The entry before the first that is held.
+    /// The index of the entry that precedes the first cached entry.
     before: LogIndex,
 }
 
 impl Recent {
-    /// Nothing, in a log that ends with `written`.
+    /// Creates an empty cache for a log that ends at `written`.
     pub(super) fn after(written: LogIndex) -> Self {
         Self {
             batches: VecDeque::new(),
@@ -42,7 +43,8 @@ impl Recent {
         self.batches.push_back(entries);
     }
 
-    /// Makes a batch of the single entries up to `to`: one allocation, shared by whoever it is shipped to.
+    /// Combines the individual entries up to `to` into a batch. The batch is a single allocation
+    /// that all its recipients share.
     pub(super) fn seal(&mut self, to: LogIndex) {
         let count = self.single.partition_point(|entry| entry.index <= to);
         if count == 0 {
@@ -54,7 +56,8 @@ impl Recent {
         self.batches.push_back(entries);
     }
 
-    /// Lets go of the oldest batches beyond `limit`, as far as they lie at or before `to`.
+    /// Evicts the oldest batches while the cache exceeds `limit`, but keeps any batch that extends
+    /// beyond `to`.
     #[inline]
     pub(super) fn shrink(&mut self, limit: Limit, to: LogIndex) {
         while self.held.entries > limit.entries || self.held.bytes > limit.bytes {
@@ -69,12 +72,12 @@ impl Recent {
         }
     }
 
-    /// Whether everything after `after` is held.
+    /// Returns whether all entries after `after` are cached.
     pub(super) fn holds(&self, after: LogIndex) -> bool {
         after >= self.before
     }
 
-    /// Lets go of all entries after `to`.
+    /// Discards all entries after `to`.
     pub(super) fn truncate(&mut self, to: LogIndex) {
         self.single.retain(|entry| entry.index <= to);
         while let Some(last) = self.batches.back()
@@ -94,7 +97,8 @@ impl Recent {
         self.before = self.before.min(to);
     }
 
-    /// The first batch that reaches the entry `index`, or comes after it. It is mostly the last one.
+    /// Returns the position of the first batch that contains or follows the entry `index`. This is
+    /// usually the last batch.
     #[inline]
     fn batch_of(&self, index: LogIndex) -> usize {
         match self.batches.back() {
@@ -104,7 +108,7 @@ impl Recent {
         }
     }
 
-    /// The entries after `after` up to `to`, which are in batches that are held.
+    /// Returns the entries after `after`, up to and including `to`. They must be in cached batches.
     pub(super) fn range(&self, after: LogIndex, to: LogIndex) -> impl Iterator<Item = &Entry> {
         assert!(
             after >= to || after >= self.before,
@@ -124,7 +128,8 @@ impl Recent {
         })
     }
 
-    /// Entries from `first` on, of the batches, as far as `limit` allows; `None` where `first` is not in a batch.
+    /// Returns as many batched entries starting at `first` as `limit` allows, or `None` if `first`
+    /// is not in a batch.
     pub(super) fn read(&self, first: LogIndex, limit: Limit) -> Option<Entries> {
         if first <= self.before {
             return None;

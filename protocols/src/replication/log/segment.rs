@@ -1,4 +1,4 @@
-//! One file of the log, and where in it entries stand.
+//! A single log file and its sparse index of entry offsets.
 
 use std::ops::ControlFlow;
 
@@ -11,27 +11,28 @@ use crate::storage::frame::{FILE_HEADER_BYTES, FrameLog};
 /// The number of the first file.
 pub(super) const FIRST: u32 = 1;
 
-/// What stands behind the last entry of a file that another one follows. (No entry is as short.)
+/// The marker payload written after a file's last entry when another file follows. It is shorter
+/// than any entry.
 pub(super) const GOES_ON: &[u8] = b"goes on";
 
-/// A file with consecutive entries.
+/// A log file, which holds consecutive entries.
 #[derive(Clone, Debug)]
 pub(super) struct Segment {
     pub(super) number: u32,
-    /// The entry before its first.
+    /// The index of the entry that precedes the file's first entry.
     pub(super) before: LogIndex,
     pub(super) frames: FrameLog,
     marks: Vec<Mark>,
 }
 
-/// The frame at `offset` begins with the entry `first`.
+/// A sparse index entry, which records that the frame at `offset` begins with the entry `first`.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Mark {
     first: LogIndex,
     offset: u64,
 }
 
-/// The name of the file with this number.
+/// Returns the name of the log file with the given number.
 pub(super) fn file_name(number: u32) -> String {
     match number {
         FIRST => FILE_NAME.to_owned(),
@@ -39,7 +40,7 @@ pub(super) fn file_name(number: u32) -> String {
     }
 }
 
-/// The number of the file with this name; `None`: it is none of the log's.
+/// Returns the number of the log file called `name`, or `None` if it is not a log file.
 pub(super) fn file_number(name: &str) -> Option<u32> {
     if name == FILE_NAME {
         return Some(FIRST);
@@ -49,7 +50,7 @@ pub(super) fn file_number(name: &str) -> Option<u32> {
     (number > FIRST && file_name(number) == name).then_some(number)
 }
 
-/// Remembers where the entry `first` stands, if the last mark is far enough away.
+/// Records the offset of the entry `first`, if it is far enough from the previous mark.
 pub(super) fn note_mark(marks: &mut Vec<Mark>, first: LogIndex, offset: u64) {
     let is_due = marks
         .last()
@@ -69,7 +70,7 @@ impl Segment {
         }
     }
 
-    /// Appends a frame with these entries.
+    /// Appends one frame that contains `entries`.
     pub(super) fn append(
         &mut self,
         disk: &mut dyn Disk,
@@ -84,7 +85,7 @@ impl Segment {
         Ok(())
     }
 
-    /// The offset of a frame at or before the one that holds the entry `first`.
+    /// Returns the offset of a frame at or before the one that holds the entry `first`.
     fn frame_before(&self, first: LogIndex) -> u64 {
         let mark = self.marks.partition_point(|mark| mark.first <= first);
         match mark.checked_sub(1) {
@@ -93,7 +94,8 @@ impl Segment {
         }
     }
 
-    /// Reads its entries from `first` on, until `on_entry` breaks. `Break`: it did.
+    /// Reads the file's entries starting at `first`. If `on_entry` returns `Break`, stops early and
+    /// also returns `Break`.
     pub(super) fn walk(
         &mut self,
         disk: &mut dyn Disk,
@@ -110,10 +112,10 @@ impl Segment {
         })
     }
 
-    /// Cuts off the entry `first`, which it holds, and all that comes after it, durably.
+    /// Durably removes the entry `first`, which must be in this file, and all entries after it.
     ///
     /// # Panics
-    /// When the entry stands in the middle of a frame.
+    /// Panics if the entry is in the middle of a frame.
     pub(super) fn truncate(
         &mut self,
         disk: &mut dyn Disk,
@@ -138,7 +140,8 @@ impl Segment {
         Ok(())
     }
 
-    /// Goes from frame to frame, from one at or before the entry `first` on, until `on_frame` breaks. `Break`: it did.
+    /// Visits each frame, starting at or before the one that holds the entry `first`. If `on_frame`
+    /// returns `Break`, stops early and also returns `Break`.
     fn walk_frames(
         &mut self,
         disk: &mut dyn Disk,
@@ -163,7 +166,7 @@ impl Segment {
         }
     }
 
-    /// Gives its file back to the disk. That it is gone is not durable until the caller has synced the directory.
+    /// Deletes the file. The deletion is not durable until the caller syncs the directory.
     pub(super) fn remove(self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let name = file_name(self.number);
         self.frames.close(disk)?;

@@ -52,7 +52,7 @@ fn opened(disk: &mut SimDisk) -> ReplicatedLog {
     ReplicatedLog::open(disk).expect("a log that can be read").0
 }
 
-/// The ticket of the sync that was begun last.
+/// Returns the ticket of the most recently started sync.
 fn ticket(disk: &mut SimDisk) -> SyncTicket {
     let mut syncs = Vec::new();
     disk.take_pending_syncs(&mut syncs);
@@ -65,7 +65,7 @@ fn sync(log: &mut ReplicatedLog, disk: &mut SimDisk) {
     assert!(log.on_synced(ticket));
 }
 
-/// What the file holds.
+/// Returns all entries in the log file.
 fn all(log: &mut ReplicatedLog, disk: &mut SimDisk) -> Vec<Entry> {
     let mut found = Vec::new();
     log.walk(disk, LogIndex(1), |entry| {
@@ -157,7 +157,7 @@ fn a_gap_is_never_written() {
     log.append_all(&mut disk, entries(4..=5)).unwrap();
 }
 
-/// Opens a log whose file holds these entries, one frame each.
+/// Opens a log whose file holds `entries`, one per frame.
 fn open_with(entries: &[Entry]) -> Result<ReplicatedLog, EngineError> {
     let mut disk = disk();
     let mut ignore = |_, _: &[u8]| Ok(());
@@ -199,7 +199,7 @@ fn a_part_shares_the_entries_and_keeps_to_its_limit() {
         .map(|entry| u64::from(entry.size_bytes()))
         .sum();
     assert_eq!(part.size_bytes(), sum);
-    // One entry goes through every limit.
+    // A single entry is returned regardless of the limit.
     assert_eq!(batch.part(LogIndex(20), limit(0, 0)), entries(20..=20));
     assert_eq!(
         part.part(LogIndex(15), Limit::NONE),
@@ -209,7 +209,8 @@ fn a_part_shares_the_entries_and_keeps_to_its_limit() {
 }
 
 proptest! {
-    /// Whatever is written, in whatever batches, is read back after a crash as far as it was durable.
+    /// Checks that all durable entries are recovered after a crash, regardless of how they were
+    /// batched.
     #[test]
     fn a_log_comes_back_as_far_as_it_was_durable(
         sizes in prop::collection::vec((1..6_u64, any::<bool>(), 0..40_usize), 1..30),
@@ -236,7 +237,8 @@ proptest! {
         }
         let durable = log.durable().0 as usize;
         prop_assert_eq!(&all(&mut log, &mut disk), &model);
-        // Time stands still here, so a sync that was told of is over only after a while.
+        // Time does not advance in this test, so crash at a later instant, when the reported syncs
+        // have completed.
         disk.crash(seedbed_sim::Instant::from_millis(1_000));
         let mut log = opened(&mut disk);
         prop_assert_eq!(log.durable(), log.written());
@@ -245,7 +247,7 @@ proptest! {
         prop_assert_eq!(&found[..], &model[..found.len()]);
     }
 
-    /// Bytes that are no entries are told from entries, and never panic.
+    /// Checks that decoding arbitrary bytes yields entries or an error, and never panics.
     #[test]
     fn any_bytes_are_entries_or_an_error(bytes in prop::collection::vec(any::<u8>(), 0..200)) {
         let mut rest = &bytes[..];
@@ -253,7 +255,7 @@ proptest! {
     }
 }
 
-/// Appends shipped entries, a few at a time, and syncs now and then.
+/// Builds a log by appending shipped entries in small batches, with occasional syncs.
 fn grown(disk: &mut SimDisk, batches: &[(u64, u64)]) -> ReplicatedLog {
     let mut log = opened(disk);
     log.set_framing(Framing::Single);
@@ -327,7 +329,7 @@ fn what_was_cut_off_does_not_come_back_in_a_crash() {
     assert_eq!(all(&mut log, &mut disk).len(), 5);
 }
 
-/// Stretches as (epoch, first, last).
+/// Converts each `Stretch` to an `(epoch, first, last)` tuple.
 fn told(stretches: &[Stretch]) -> Vec<(u64, u64, u64)> {
     let one = |it: &Stretch| (it.epoch, it.first, it.last);
     stretches.iter().map(one).collect()
@@ -341,12 +343,12 @@ fn a_log_tells_its_epochs_and_what_was_last_cut_off_it() {
     assert_eq!(told(&all), [(1, 1, 3), (3, 4, 5), (4, 6, 7)]);
     assert_eq!(told(&log.stretches(LogIndex(4))), [(3, 5, 5), (4, 6, 7)]);
     assert_eq!(log.cut_off(), []);
-    // A follower may be told to rewind in several steps: they are one cut.
+    // A follower may have to rewind in several steps, which are recorded as a single truncation.
     for to in [6, 4, 2] {
         log.truncate(&mut disk, LogIndex(to)).unwrap();
     }
     assert_eq!(told(log.cut_off()), [(1, 3, 3), (3, 4, 5), (4, 6, 7)]);
-    // What comes in its place belongs to another cut.
+    // Truncating the replacement entries counts as a separate truncation.
     log.append_all(&mut disk, Entries::new([entry(3, 5)].into()))
         .unwrap();
     assert_eq!(told(log.cut_off()), [(1, 3, 3), (3, 4, 5), (4, 6, 7)]);
@@ -362,7 +364,7 @@ fn what_is_appended_is_counted_in_bytes_from_the_opening_on() {
     let size = |index| u64::from(entry(index, 1).size_bytes());
     let three = size(1) + size(2) + size(3);
     assert_eq!(log.appended_bytes(), three);
-    // A cut takes nothing back: it counts what was appended.
+    // Truncation does not reduce the count of appended bytes.
     log.truncate(&mut disk, LogIndex(1)).unwrap();
     assert_eq!(log.appended_bytes(), three);
     assert_eq!(opened(&mut disk).appended_bytes(), 0);

@@ -1,4 +1,4 @@
-//! Changes: what leaders send to each other.
+//! Changes, which are the writes that leaders send to each other.
 
 use std::fmt;
 
@@ -9,16 +9,17 @@ use super::data::Data;
 use super::parts::{Parts, push_number, push_part, push_vector};
 use crate::versioning::{Dot, VersionVector};
 
-/// When a leader accepted a write, by its [`Clock`](super::Clock). Earlier timestamps are smaller.
+/// The time at which a leader accepted a write, according to the leader's [`Clock`](super::Clock).
+/// Timestamps are ordered from earliest to latest.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Stamp {
-    /// Nanoseconds, or the counter of a Lamport clock.
+    /// The time in nanoseconds, or the counter of a Lamport clock.
     pub time: u64,
-    /// Tells apart what a hybrid clock has counted in one nanosecond.
+    /// The logical counter of a hybrid clock, which orders events within the same nanosecond.
     pub logical: u32,
 }
 
-/// Prints as the time of day in milliseconds, or as the counter.
+/// Formats the timestamp as its `time`, followed by `+logical` if the logical counter is not zero.
 impl fmt::Display for Stamp {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.logical {
@@ -28,33 +29,34 @@ impl fmt::Display for Stamp {
     }
 }
 
-/// What a write does to its key.
+/// The effect of a write on its key.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Update {
     /// Sets the value.
     Put(Bytes),
-    /// Removes the value, and empties the counter, set or list: what has changed of that.
+    /// Removes the value and empties any counter, set or list. Carries the delta that empties them.
     Delete(Option<Data>),
-    /// Updates a counter, a set or a list: what has changed of it.
+    /// Updates a counter, a set or a list with a delta.
     Data(Data),
-    /// Edits a text: what was typed, encoded.
+    /// Edits a text. Carries the encoded edits.
     Edits(Bytes),
 }
 
-/// A write that a leader has accepted, with all that other replicas need to put it in its place.
+/// A write that a leader has accepted, with the metadata that other replicas need to order it.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Change {
-    /// Names it: the life of its leader, and its number in that.
+    /// The change's identifier, which consists of its leader's incarnation and a sequence number
+    /// within that incarnation.
     pub dot: Dot,
-    /// Who accepted it.
+    /// The leader that accepted the write.
     pub leader: NodeId,
-    /// The changes that the leader had applied before.
+    /// The changes that the leader had already applied.
     pub after: VersionVector,
-    /// When it was accepted.
+    /// The time at which the write was accepted.
     pub stamp: Stamp,
-    /// The key.
+    /// The key that was written.
     pub key: Bytes,
-    /// What it does.
+    /// The effect of the write.
     pub update: Update,
 }
 
@@ -64,7 +66,7 @@ const DATA: u64 = 2;
 const EDITS: u64 = 3;
 
 impl Change {
-    /// Bytes on the wire.
+    /// Returns the wire size in bytes.
     pub(super) fn size_bytes(&self) -> u32 {
         let update = match &self.update {
             Update::Put(value) | Update::Edits(value) => value.len(),
@@ -74,7 +76,7 @@ impl Change {
         (40 + self.key.len() + update + self.after.size_bytes()) as u32
     }
 
-    /// The change as it is stored.
+    /// Encodes the change for storage.
     pub(super) fn encode(&self) -> Bytes {
         let mut out = Vec::with_capacity(self.size_bytes() as usize + 32);
         push_dot(self.dot, &mut out);
@@ -106,7 +108,7 @@ impl Change {
         out.into()
     }
 
-    /// The reverse; the error says what is wrong.
+    /// Decodes a stored change, or returns a description of the problem.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
         let mut parts = Parts::new(bytes);
         let change = Self {

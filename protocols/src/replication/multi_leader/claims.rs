@@ -1,13 +1,15 @@
-//! Synchronous conflict detection: a leader asks all others before it writes a key.
+//! Synchronous conflict detection, in which a leader consults all other leaders before it writes a
+//! key.
 //!
 //! ```text
-//!   leader 1 ── may I write "room"? ──► every other leader ── yes: nobody else may, until the change is here
+//!   leader 1 ── may I write "room"? ──► every other leader ── yes: the key is locked until the change arrives
 //!                                                          └─ no: it has a newer version, or another leader was first
-//!   all say yes: write and answer.   One says no, or nothing: the write fails, and the claim is given up.
+//!   All grant the key: write and respond.   Any refusal or timeout: the write fails and the claim is abandoned.
 //! ```
 //!
-//! If two leaders ask at the same time, the one that comes first in the cluster wins. So of two concurrent bookings at most one succeeds.
-//! But a write needs every leader, and fails while one is down, unless the others [evict](super::eviction) it.
+//! If two leaders claim a key at the same time, the leader listed first in the cluster wins, so at
+//! most one of two concurrent bookings succeeds. However, a write needs every leader. It fails
+//! while any leader is down, unless the others [evict](super::eviction) that leader.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -29,36 +31,37 @@ const NO_MAJORITY: (Reason, &str) = (
     "it cannot reach a majority of the leaders",
 );
 
-/// A write that waits for the other leaders.
+/// A write that is waiting for grants from the other leaders.
 #[derive(Clone, Debug)]
 struct Claim {
     key: Bytes,
     asked: Arc<Asked>,
-    /// Leaders that have not answered.
+    /// The leaders that have not responded yet.
     silent: BTreeSet<NodeId>,
-    /// How many other leaders have granted the key.
+    /// The number of other leaders that have granted the key.
     grant_count: usize,
     timer: TimerHandle,
 }
 
-/// What a leader knows of claims.
+/// A leader's open claims and the grants that it has issued.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Claims {
     last_number: u64,
     own: BTreeMap<u64, Claim>,
-    /// Whom it has granted a key, and in which claim. Empty in a cluster that evicts, whose grants are durable.
+    /// Maps each granted key to the leader that holds the grant and its claim number. The map is
+    /// empty in a cluster that uses eviction, because grants are then stored durably.
     granted: BTreeMap<Bytes, (NodeId, u64)>,
 }
 
 impl Claims {
-    /// How many writes wait for other leaders.
+    /// Returns the number of writes that are waiting for other leaders.
     pub(super) fn open_count(&self) -> usize {
         self.own.len()
     }
 }
 
 impl Replica {
-    /// Asks all other leaders for a key before it is written.
+    /// Asks all other leaders for permission to write a key.
     pub(super) fn claim(&mut self, asked: &Arc<Asked>, cx: &mut Cx<'_>) -> Handled {
         let key = asked.operation.key().clone();
         let eviction = self.eviction.as_ref();
@@ -77,7 +80,8 @@ impl Replica {
         if silent.is_empty() {
             return self.write(asked, cx);
         }
-        // A number that no earlier life of this leader has used.
+        // The first number is random, so that it differs from those used by this leader's earlier
+        // incarnations.
         self.claims.last_number = match self.claims.last_number {
             0 => cx.random().next_u64() >> 1,
             last => last + 1,
@@ -99,7 +103,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Whether this leader has granted `key` to a leader other than `claimant`.
+    /// Returns whether this leader has granted `key` to a leader other than `claimant`.
     fn is_granted_to_other(&self, key: &Bytes, claimant: NodeId) -> bool {
         match &self.eviction {
             Some(eviction) => eviction.grants.is_held_against(key, claimant),
@@ -111,7 +115,7 @@ impl Replica {
         }
     }
 
-    /// Another leader asks for a key.
+    /// Handles another leader's claim for a key.
     pub(super) fn on_claim(
         &mut self,
         from: NodeId,
@@ -126,7 +130,7 @@ impl Replica {
         let own = self.claims.own.iter().find(|(_, claim)| claim.key == key);
         let own = own.map(|(number, _)| *number);
         if let Some(own) = own.filter(|_| is_granted && !grants_always) {
-            // Two ask at once. Both come to the same result.
+            // Both leaders are claiming the key at once, and both pick the same winner.
             is_granted = from < self.id;
             if is_granted {
                 self.give_up(own, (Reason::Refused, "another leader was first"), cx);
@@ -149,7 +153,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Another leader has answered a claim.
+    /// Handles another leader's response to a claim.
     pub(super) fn on_verdict(
         &mut self,
         from: NodeId,
@@ -157,7 +161,8 @@ impl Replica {
         cx: &mut Cx<'_>,
     ) -> Handled {
         let Some(claim) = self.claims.own.get_mut(&number) else {
-            // It has ended, in this life or an earlier one. A durable grant stays until it is released.
+            // The claim has ended, possibly in an earlier incarnation. A durable grant remains
+            // until it is released.
             if is_granted && let Some(eviction) = &mut self.eviction {
                 eviction.release_later(from, number, &self.store.seen);
             }
@@ -185,7 +190,8 @@ impl Replica {
             .try_for_each(|number| self.finish_if_answered(number, cx))
     }
 
-    /// Writes, or fails for lack of a majority, if an open claim waits for no more answers.
+    /// Completes an open claim once no more responses are pending. Performs the write, or fails it
+    /// if there is no majority.
     fn finish_if_answered(&mut self, number: u64, cx: &mut Cx<'_>) -> Handled {
         let claim = &self.claims.own[&number];
         if !claim.silent.is_empty() {
@@ -201,7 +207,7 @@ impl Replica {
         self.write(&claim.asked, cx)
     }
 
-    /// Not all leaders have answered in time.
+    /// Fails a claim because at least one leader did not respond in time.
     pub(super) fn on_claim_expired(&mut self, number: u64, cx: &mut Cx<'_>) {
         self.give_up(
             number,
@@ -221,7 +227,7 @@ impl Replica {
         self.refuse(&claim.asked, why, cx);
     }
 
-    /// Tells a client that its write has had no effect.
+    /// Notifies a client that its write failed and had no effect.
     pub(super) fn refuse(
         &self,
         asked: &Asked,
@@ -234,7 +240,7 @@ impl Replica {
         cx.send(asked.client, Message::Failed { call, reason });
     }
 
-    /// Another leader no longer needs a key.
+    /// Releases a key that another leader no longer needs.
     pub(super) fn release(&mut self, from: NodeId, number: u64, cx: &mut Cx<'_>) -> Handled {
         if let Some(eviction) = &mut self.eviction {
             return eviction
@@ -246,7 +252,8 @@ impl Replica {
         Ok(())
     }
 
-    /// A leader has neither written nor released a key in time: it may have crashed.
+    /// Expires a grant because its holder has neither written nor released the key in time. The
+    /// holder may have crashed.
     pub(super) fn on_grant_expired(&mut self, key: &Bytes, number: u64) {
         if self
             .claims
@@ -258,7 +265,7 @@ impl Replica {
         }
     }
 
-    /// The change for which a key was granted is here.
+    /// Releases a grant when the corresponding change arrives.
     pub(super) fn settle_grant(&mut self, change: &Change, cx: &mut Cx<'_>) -> Handled {
         if let Some(eviction) = &self.eviction {
             let mut ended = eviction.grants.ended_by(change).into_iter();

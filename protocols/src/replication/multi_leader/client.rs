@@ -1,4 +1,4 @@
-//! A client: asks the leader that is near, or the one that a key belongs to.
+//! The client, which sends each request to the nearest leader or to the key's home leader.
 
 use std::sync::Arc;
 
@@ -16,14 +16,14 @@ use crate::kv::{CausalContext, Operation, Reply, Request};
 use crate::replication::calls::{Calls, OpenCall, StoredSize};
 use crate::replication::node_role::NodeRole;
 
-/// A client.
+/// A client of a multi-leader cluster.
 #[derive(Clone, Debug)]
 pub struct Client {
     config: ClientConfig,
     calls: Calls<Delivery>,
 }
 
-/// A request, and the replicas that were asked.
+/// A request and the replicas to which it has been sent.
 #[derive(Clone, Debug)]
 struct Delivery {
     asked: Arc<Asked>,
@@ -67,7 +67,7 @@ impl NodeRole<Node> for Client {
                 let context = seen_after(&open.details.asked.operation, reply.value.as_ref());
                 Outcome::Ok(Reply { context, ..reply })
             }
-            // Another leader was asked before, and may have accepted it.
+            // The request was sent to another leader earlier, which may have accepted it.
             Outcome::Fail(reason) if open.details.tried.len() > 1 => Outcome::Info(reason),
             outcome => outcome,
         };
@@ -140,7 +140,8 @@ impl Client {
         }
         open.details.tried.push(to);
         cx.send(to, Message::Request(Arc::clone(&open.details.asked)));
-        // A second leader would apply it a second time.
+        // Only idempotent operations are retried, because a second leader would apply the operation
+        // again.
         let operation = &open.details.asked.operation;
         let is_safe = operation.is_read()
             || matches!(operation, Operation::Put { .. } | Operation::Delete { .. });
@@ -176,7 +177,7 @@ impl Client {
         }
     }
 
-    /// The leader of a key now.
+    /// Returns the home leader of `key` at the time `now`.
     fn home(&self, key: &Bytes, now: Span) -> NodeId {
         let settings = &self.config.settings;
         let homes = settings.homes.iter().rev();

@@ -1,4 +1,4 @@
-//! The clock by which a leader gives timestamps to its changes.
+//! The clock that a leader uses to timestamp its changes.
 
 use seedbed_sim::{Span, WallTime};
 
@@ -6,7 +6,7 @@ use super::change::Stamp;
 use super::config::{Clock, Settings};
 use crate::versioning::{ActorId, HybridClock, HybridTimestamp, LamportClock, LamportTimestamp};
 
-/// A clock, as [`Settings::clock`] wants it.
+/// A clock of the kind selected by [`Settings::clock`].
 #[derive(Clone, Debug)]
 pub(super) enum StampClock {
     Wall,
@@ -15,9 +15,10 @@ pub(super) enum StampClock {
 }
 
 impl StampClock {
-    /// The clock of a leader that has stored no change with a later timestamp than this.
+    /// Creates the clock of a leader whose latest stored timestamp is `latest`.
     pub(super) fn resume(settings: &Settings, latest: Stamp) -> Self {
-        // Timestamps are told apart by their leaders, so the clock needs no actor of its own.
+        // Equal timestamps are distinguished by their leaders, so the clock does not need its own
+        // actor.
         let actor = ActorId(0);
         match settings.clock {
             Clock::Wall => Self::Wall,
@@ -33,7 +34,7 @@ impl StampClock {
         }
     }
 
-    /// The timestamp of a new write.
+    /// Returns the timestamp for a new write.
     pub(super) fn stamp(&mut self, now: WallTime) -> Stamp {
         match self {
             Self::Wall => Stamp {
@@ -54,7 +55,8 @@ impl StampClock {
         }
     }
 
-    /// A change with this timestamp arrives. The error says how far it is ahead, if that is too far.
+    /// Advances the clock past the timestamp of a received change. If the timestamp is too far in
+    /// the future, returns an error containing the amount by which it is ahead.
     pub(super) fn receive(&mut self, stamp: Stamp, now: WallTime) -> Result<(), Span> {
         match self {
             Self::Wall => {}

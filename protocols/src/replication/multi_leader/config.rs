@@ -11,33 +11,34 @@ use super::topology::{Rewiring, Shape, Topology};
 use crate::crdt::DataType;
 use crate::storage::EngineSetup;
 
-/// Declares the words that files use for the variants of a setting.
+/// Declares the names that scenario files use for the variants of a setting.
 macro_rules! words {
     ($word:ident: $($name:literal => $variant:ident,)+) => {
         impl $word {
-            /// All of them by the names that files use.
+            /// All variants, with their names in scenario files.
             pub const CATALOG: &'static [(&'static str, Self)] = &[$(($name, Self::$variant)),+];
         }
     };
 }
 
-/// What a key holds after concurrent writes.
+/// The rule that determines a key's value after concurrent writes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Conflicts {
-    /// The value with the latest timestamp, by the [`Clock`] of the leaders. It also decides between writes that are not concurrent.
+    /// Keeps the value with the latest timestamp, according to the leaders' [`Clock`]. Timestamps
+    /// also decide between writes that are not concurrent.
     #[default]
     LastWriteWins,
-    /// The value of the leader that comes last in the cluster.
+    /// Keeps the value from the leader that is listed last in the cluster.
     HighestReplica,
-    /// All values in one, in alphabetical order: `B/C`.
+    /// Joins all values into one in alphabetical order, such as `B/C`.
     Merge,
-    /// All values, until somebody writes the key again.
+    /// Keeps all values until the key is written again.
     Siblings,
-    /// What the [handler](Settings::handler) makes of them.
+    /// Keeps the result of the [handler](Settings::handler).
     Handler,
-    /// A text with the edits of all, see [`Settings::texts`].
+    /// Merges all edits into one text. See [`Settings::texts`].
     Edits,
-    /// What arrives last. Replicas can differ for good.
+    /// Keeps the value that arrives last. Replicas can diverge permanently.
     LastReceived,
 }
 
@@ -52,15 +53,17 @@ words! {
     "last-received" => LastReceived,
 }
 
-/// Where the timestamps of changes come from.
+/// The clock used to timestamp changes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Clock {
-    /// The wall clock of the leader.
+    /// The leader's wall clock.
     #[default]
     Wall,
-    /// A hybrid logical clock: close to the wall clock, and later than every change that its leader has seen.
+    /// A hybrid logical clock, which stays close to the wall clock but is later than every change
+    /// that the leader has seen.
     Hybrid,
-    /// A Lamport clock: a counter that is greater than that of every change its leader has seen.
+    /// A Lamport clock, whose counter is greater than that of every change that the leader has
+    /// seen.
     Lamport,
 }
 
@@ -71,13 +74,14 @@ words! {
     "lamport" => Lamport,
 }
 
-/// When the handler of conflicts is called.
+/// The point at which the conflict handler is called.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum HandlerRuns {
-    /// By each replica, when it finds the conflict. (Bucardo.)
+    /// Each replica calls the handler when it detects the conflict, as in Bucardo.
     #[default]
     OnWrite,
-    /// By the leader that is asked for the key next, which writes the result. (CouchDB, by its clients.)
+    /// The next leader to serve a read of the key calls the handler and writes the result, as
+    /// CouchDB's clients do.
     OnRead,
 }
 
@@ -87,13 +91,14 @@ words! {
     "on-read" => OnRead,
 }
 
-/// Which leader accepts a client's writes.
+/// The policy that selects the leader for a client's writes.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum WritesAt {
     /// The leader of the client's site.
     #[default]
     Nearest,
-    /// The leader that the key belongs to, see [`Settings::homes`]. So there are no conflicts, as long as no key moves.
+    /// The key's home leader (see [`Settings::homes`]). There are no conflicts as long as no key
+    /// moves.
     Home,
 }
 
@@ -103,7 +108,7 @@ words! {
     "home" => Home,
 }
 
-/// Which replica answers a client's reads.
+/// The policy that selects the replica for a client's reads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum ReadsAt {
     /// The leader of the client's site.
@@ -119,13 +124,15 @@ words! {
     "site" => Site,
 }
 
-/// When conflicts are detected.
+/// The point at which conflicts are detected.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Detection {
-    /// When the changes meet, after both clients have their answer.
+    /// Conflicts are detected when the changes reach the same replica, after both clients have
+    /// received a response.
     #[default]
     Asynchronous,
-    /// Before the client has its answer: its leader asks all others first, and a write that would conflict fails.
+    /// Conflicts are detected before the client receives a response. The client's leader first
+    /// consults all other leaders, and a conflicting write fails.
     Synchronous,
 }
 
@@ -135,14 +142,15 @@ words! {
     "synchronous" => Synchronous,
 }
 
-/// Which numbers a leader gives to keys that are to have one of their own.
+/// The scheme by which leaders number auto-increment keys.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum AutoIncrement {
-    /// Of n leaders, the first one gives 1, n + 1, 2n + 1 …, the second one 2, n + 2 … (MySQL: `auto_increment_increment` and
-    /// `auto_increment_offset`.)
+    /// With n leaders, the first assigns 1, n + 1, 2n + 1 and so on, and the second assigns 2, n +
+    /// 2 and so on. This matches MySQL's `auto_increment_increment` and `auto_increment_offset`.
     #[default]
     Interleaved,
-    /// The next one that the leader does not have yet. Two leaders can give the same.
+    /// Each leader assigns the next number that it has not seen, so two leaders can assign the same
+    /// number.
     Next,
 }
 
@@ -152,52 +160,54 @@ words! {
     "next" => Next,
 }
 
-/// Keys whose writes go to one leader, from some time on.
+/// An assignment of keys to the leader that accepts their writes, starting at a given time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Home {
-    /// The keys that begin with this.
+    /// The prefix of the assigned keys.
     pub prefix: Bytes,
-    /// Their leader.
+    /// The home leader of these keys.
     pub leader: NodeId,
-    /// From when on, by the clocks of the clients.
+    /// The time at which the assignment takes effect, according to the clients' clocks.
     pub at: Span,
 }
 
-/// A bug that tests put into the protocol, to show that they find it.
+/// A bug that tests plant in the protocol to show that they can detect it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Planted {
-    /// None.
+    /// No bug.
     #[default]
     Nothing,
-    /// A leader goes on with its old actor identifier after a restart, so that it may reuse numbers.
+    /// A leader keeps its old actor identifier after a restart, so it may reuse numbers.
     ReuseActor,
-    /// A leader answers before a write is durable.
+    /// A leader acknowledges a write before it is durable.
     AcknowledgeBeforeDurable,
-    /// A change does not wait for those that it depends on.
+    /// A change does not wait for the changes that it depends on.
     IgnoreCauses,
-    /// Changes that the buffer has no room for count as applied.
+    /// Changes that do not fit in the buffer are treated as if they had been applied.
     ForgetOverflow,
-    /// If two timestamps are equal, what arrives last stays.
+    /// If two timestamps are equal, the change that arrives last wins.
     TiesByArrival,
     /// A change replaces all versions, whether its leader had seen them or not.
     ReplaceUnseen,
-    /// A forwarded change loses its path, so that it is sent back.
+    /// A forwarded change loses its list of visited replicas, so it is sent back to them.
     DropPath,
-    /// A copy of all records replaces those of its receiver.
+    /// A copy of all records replaces the receiver's records instead of being merged.
     CopyReplaces,
-    /// A replica sends a neighbour only the changes of leaders that the neighbour has heard of.
+    /// A replica sends a neighbour a change only if the neighbour already knows of the change's
+    /// leader.
     SkipUnknownLeaders,
-    /// A deleted key leaves no version, so that an older write brings it back.
+    /// A deleted key leaves no version, so an older write can resurrect it.
     ForgetDeletes,
-    /// A leader grants a key to whoever asks, also if it has just accepted a write of it.
+    /// A leader grants every claim, even if it has just accepted a write to the same key.
     GrantAlways,
-    /// Replicas give merged values in the order of their arrival.
+    /// Replicas return merged values in order of arrival.
     MergeByArrival,
-    /// A leader submits edits before they are durable, and may give their number to others.
+    /// A leader submits edits before they are durable, so it may reuse their sequence number for
+    /// other edits.
     SubmitBeforeDurable,
-    /// The first leader makes changes of edits before their place in the order is durable.
+    /// The first leader turns edits into changes before their position in the order is durable.
     OrderBeforeDurable,
-    /// A replica answers a read with a value that a crash can take back.
+    /// A replica answers a read with a value that could still be lost in a crash.
     ReadBeforeDurable,
     /// A leader applies a request again each time it arrives.
     RepeatRequests,
@@ -208,62 +218,69 @@ pub enum Planted {
 /// The settings of a cluster.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Settings {
-    /// The site of each replica. Replicas come first among the nodes.
+    /// The site of each replica. Replicas have the lowest node IDs.
     pub sites: Vec<u32>,
-    /// The leader that each replica follows; `None`: it is a leader.
+    /// The leader that each replica follows, or `None` if the replica is itself a leader.
     pub follows: Vec<Option<NodeId>>,
-    /// How the leaders are connected.
+    /// The shape of the connections between leaders.
     pub topology: Shape,
-    /// The pairs of leaders that are connected, with [`Shape::Links`].
+    /// The pairs of connected leaders when the topology is [`Shape::Links`].
     pub links: Vec<(NodeId, NodeId)>,
     /// Links that are added or removed later.
     pub rewire: Vec<Rewiring>,
-    /// Whether a change waits for all changes that its leader had applied before. Default: yes.
+    /// Whether a change waits for all changes that its leader had already applied. Default: true.
     pub causal_order: bool,
-    /// How many changes wait for others at most. What arrives beyond that is dropped, and sent again later. Default: 1,000.
+    /// The maximum number of changes that can wait for their dependencies. Further changes are
+    /// dropped and resent later. Default: 1,000.
     pub buffer_max: u32,
-    /// What a key holds after concurrent writes. Default: the last write wins.
+    /// The rule for resolving concurrent writes. Default: the last write wins.
     pub conflicts: Conflicts,
-    /// Where timestamps come from. Default: wall clocks.
+    /// The source of timestamps. Default: wall clocks.
     pub clock: Clock,
-    /// How far ahead of its own wall clock a replica accepts timestamps of hybrid clocks. Others wait. Default: 500 ms. (CockroachDB.)
+    /// The maximum amount by which a hybrid timestamp may be ahead of a replica's wall clock.
+    /// Changes that are further ahead must wait. Default: 500 ms, as in CockroachDB.
     pub clock_ahead_max: Span,
     /// The rule for [`Conflicts::Handler`].
     pub handler: Handler,
-    /// When it is called.
+    /// The point at which the handler is called.
     pub handler_runs: HandlerRuns,
-    /// How edits are merged, with [`Conflicts::Edits`]. Default: in Fugue order.
+    /// The method that [`Conflicts::Edits`] uses to merge edits. Default: Fugue order.
     pub texts: Texts,
-    /// The type of counters. Default: they go up and down.
+    /// The data type of counters. Default: up-down counters.
     pub counters: DataType,
-    /// The type of sets. Default: an element that is added and removed at the same time stays.
+    /// The data type of sets. Default: add-wins sets, which keep an element that is concurrently
+    /// added and removed.
     pub sets: DataType,
-    /// Which leader accepts a client's writes. Default: the nearest.
+    /// The leader that accepts a client's writes. Default: the nearest leader.
     pub writes_at: WritesAt,
-    /// Which replica answers a client's reads. Default: the same leader.
+    /// The replica that serves a client's reads. Default: the nearest leader.
     pub reads_at: ReadsAt,
-    /// The leaders of keys, with [`WritesAt::Home`]. The last that fits counts. Keys without one are spread over all leaders.
+    /// The home leader assignments used by [`WritesAt::Home`]. The last matching entry applies.
+    /// Keys without a match are spread over all leaders.
     pub homes: Vec<Home>,
-    /// When conflicts are detected. Default: after the answer.
+    /// The point at which conflicts are detected. Default: after the response.
     pub detection: Detection,
-    /// Which numbers leaders give. Default: each has its own.
+    /// The scheme for numbering auto-increment keys. Default: each leader has its own numbers.
     pub auto_increment: AutoIncrement,
-    /// How often replicas tell their neighbours what they have. Default: 100 ms.
+    /// The interval at which replicas report their applied changes to their neighbours. Default:
+    /// 100 ms.
     pub report_every: Span,
-    /// How many changes a replica keeps for its neighbours. Who lacks more is sent a copy of all records. Default: 10,000.
+    /// The number of changes that a replica keeps for its neighbours. A neighbour that is further
+    /// behind receives a copy of all records. Default: 10,000.
     pub log_max: u32,
-    /// How long a leader waits for the others, with [`Detection::Synchronous`]. Default: 500 ms.
+    /// How long a leader waits for the other leaders when using [`Detection::Synchronous`].
+    /// Default: 500 ms.
     pub request_timeout: Span,
-    /// How long a client waits until it asks another leader. Default: 250 ms.
+    /// The time that a client waits before trying another leader. Default: 250 ms.
     pub retry_after: Option<Span>,
-    /// How long a client waits in all. Default: 1 s.
+    /// The total time that a client waits for a response. Default: 1 s.
     pub client_timeout: Span,
-    /// A bug.
+    /// The planted bug, if any.
     pub planted: Planted,
 }
 
 impl Settings {
-    /// The defaults, for so many leaders in as many sites.
+    /// Returns the default settings for `leaders` leaders, each in its own site.
     pub fn new(leaders: u32) -> Self {
         Self {
             sites: (0..leaders).collect(),
@@ -295,13 +312,13 @@ impl Settings {
         }
     }
 
-    /// The replicas that accept writes.
+    /// Returns the replicas that accept writes.
     pub fn leaders(&self) -> impl Iterator<Item = NodeId> + '_ {
         let all = (0..).map(NodeId).zip(&self.follows);
         all.filter(|(_, follows)| follows.is_none()).map(|it| it.0)
     }
 
-    /// What the nodes of the cluster are made from.
+    /// Converts the settings into a builder for the configurations of the cluster's nodes.
     pub fn nodes(self) -> Nodes {
         Nodes {
             topology: Arc::new(Topology::new(&self)),
@@ -310,22 +327,22 @@ impl Settings {
     }
 }
 
-/// Further settings of a cluster, besides its [`Settings`].
+/// Cluster settings in addition to those in [`Settings`].
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct Extensions {
-    /// See [`Nodes::evicting_after`]. Default: leaders never evict.
+    /// See [`Nodes::evicting_after`]. Default: eviction is disabled.
     pub evict_after: Option<Span>,
 }
 
 impl Extensions {
-    /// Whether the leaders of a cluster with these settings evict.
+    /// Returns whether the leaders of a cluster with these settings use eviction.
     pub fn evicts(&self, settings: &Settings) -> bool {
         self.evict_after.is_some() && settings.detection == Detection::Synchronous
     }
 }
 
-/// Makes the configurations of a cluster's nodes, which share its settings.
+/// A builder for the configurations of a cluster's nodes, which share the cluster's settings.
 #[derive(Clone, Debug)]
 pub struct Nodes {
     settings: Arc<Settings>,
@@ -333,15 +350,17 @@ pub struct Nodes {
 }
 
 impl Nodes {
-    /// With [`Detection::Synchronous`], leaders stop waiting for one that has been silent for `timeout`, provided that they are still
-    /// a majority. It rejoins once it has caught up.
+    /// Enables eviction for [`Detection::Synchronous`]. If a leader has been unresponsive for
+    /// `timeout`, the other leaders stop waiting for it, provided that they still form a majority.
+    /// The evicted leader rejoins once it has caught up.
     #[must_use]
     pub fn evicting_after(mut self, timeout: Span) -> Self {
         Arc::make_mut(&mut self.topology).evict_after = Some(timeout);
         self
     }
 
-    /// The configuration of a replica with this engine, or this engine and its settings.
+    /// Returns the configuration of a replica that uses the given engine, optionally with engine
+    /// settings.
     pub fn replica(&self, storage: impl Into<EngineSetup>) -> Config {
         Config::Replica(ReplicaConfig {
             settings: Arc::clone(&self.settings),
@@ -350,7 +369,8 @@ impl Nodes {
         })
     }
 
-    /// The configuration of a client in a site. Clients of sites without a leader are spread over all leaders, by their number.
+    /// Returns the configuration of a client in `site`. If the site has no leader, `number` is used
+    /// to spread its clients over all leaders.
     pub fn client(&self, site: u32, number: u32) -> Config {
         let settings = Arc::clone(&self.settings);
         let leaders: Vec<NodeId> = settings.leaders().collect();
@@ -366,12 +386,12 @@ impl Nodes {
     }
 }
 
-/// The configuration of a node, made by [`Nodes`].
+/// The configuration of a node, created by [`Nodes`].
 #[derive(Clone, Debug, PartialEq)]
 pub enum Config {
-    /// A replica.
+    /// The node is a replica.
     Replica(ReplicaConfig),
-    /// A client.
+    /// The node is a client.
     Client(ClientConfig),
 }
 
@@ -380,9 +400,9 @@ pub enum Config {
 pub struct ReplicaConfig {
     /// The settings of the cluster.
     pub settings: Arc<Settings>,
-    /// Who sends changes to whom.
+    /// The links along which replicas send changes.
     pub topology: Arc<Topology>,
-    /// The storage engine, and how it is used.
+    /// The storage engine and its settings.
     pub storage: Arc<EngineSetup>,
 }
 

@@ -1,4 +1,4 @@
-//! Counters, sets and lists: what a key holds that merges by itself, made of the types of [`crdt`].
+//! Counters, sets and lists, which merge automatically. They are built on the types in [`crdt`].
 
 use std::collections::BTreeMap;
 
@@ -11,16 +11,17 @@ use crate::crdt::{self, DataType, Encode, Origin, Update, Value};
 use crate::kv::{Content, Operation};
 use crate::versioning::{ActorId, HybridTimestamp};
 
-/// Bytes before an item of a list: the timestamp and the leader of its change, which give its place.
+/// The size in bytes of a list item's prefix. The prefix holds the timestamp and leader of the
+/// change that added the item, and these determine the item's position.
 const PLACE_BYTES: usize = 16;
 
-/// The names of counters that clusters can have.
+/// The counter types that a cluster can use, by name.
 pub(super) const COUNTERS: &[(&str, DataType)] = &[
     ("up-down", DataType::UpDownCounter),
     ("grow-only", DataType::GrowOnlyCounter),
 ];
 
-/// The names of sets that clusters can have.
+/// The set types that a cluster can use, by name.
 pub(super) const SETS: &[(&str, DataType)] = &[
     ("add-wins", DataType::AddWinsSet),
     ("remove-wins", DataType::RemoveWinsSet),
@@ -29,7 +30,7 @@ pub(super) const SETS: &[(&str, DataType)] = &[
     ("grow-only", DataType::GrowOnlySet),
 ];
 
-/// What a key can be used as.
+/// The kinds of data that a key can hold.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 enum Kind {
     Counter,
@@ -39,14 +40,14 @@ enum Kind {
 
 const KINDS: [Kind; 3] = [Kind::Counter, Kind::Set, Kind::List];
 
-/// The state of what a key holds, or what an update has changed of it. Each kind merges alone, so that two leaders can make a key a counter
-/// and a set at the same time.
+/// The state of a key's data, or the delta of an update. Each kind of data merges independently, so
+/// one leader can use a key as a counter while another concurrently uses it as a set.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Data {
     values: BTreeMap<Kind, Value>,
 }
 
-/// Who updates data, and when.
+/// The author and timestamp of an update, and the data types to use for it.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Writer {
     pub(super) actor: ActorId,
@@ -67,7 +68,8 @@ impl Writer {
         }
     }
 
-    /// A list is a set whose elements begin with their place.
+    /// Returns the list item for `element`. A list is stored as a set whose elements are prefixed
+    /// with their position.
     fn item(self, element: &[u8]) -> Bytes {
         let mut item = BytesMut::with_capacity(PLACE_BYTES + element.len());
         item.put_u64(self.stamp.time);
@@ -79,7 +81,8 @@ impl Writer {
 }
 
 impl Data {
-    /// Applies an operation, and returns what it has changed. The error says why its type does not allow it.
+    /// Applies an operation and returns its delta, or the reason why the data type does not allow
+    /// the operation.
     pub(super) fn update(
         &mut self,
         operation: &Operation,
@@ -118,7 +121,8 @@ impl Data {
         }
     }
 
-    /// Empties everything as far as its types allow, and returns what that has changed. Concurrent updates survive.
+    /// Resets counters and removes elements where the data type allows it, and returns the delta.
+    /// Concurrent updates are preserved.
     pub(super) fn empty(&mut self, writer: Writer) -> Self {
         let mut delta = Self::default();
         for (kind, value) in &mut self.values {
@@ -161,7 +165,8 @@ impl Data {
         }
     }
 
-    /// What clients read; `None`: nothing was ever counted, and there is no element.
+    /// Returns the content that clients read, or `None` if the data contains neither a counter nor
+    /// any elements.
     pub(super) fn content(&self) -> Option<Content> {
         let elements = |kind| match self.values.get(&kind)?.content() {
             crdt::Content::Elements(elements) if !elements.is_empty() => Some(elements),
@@ -201,7 +206,7 @@ impl Data {
         out.into()
     }
 
-    /// The reverse; the error says what is wrong.
+    /// Decodes stored data, or returns a description of the problem.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
         let mut parts = Parts::new(bytes);
         let mut data = Self::default();

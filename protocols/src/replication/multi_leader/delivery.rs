@@ -5,8 +5,9 @@
 //!      └─► leader 3   3.1: x = 2, after {1.1} ──► leader 2:  waits for 1.1, then applies both
 //! ```
 //!
-//! Changes that arrive too early wait in a buffer. If it is full, they are dropped, and come again after the next
-//! [report](super::neighbours). If a leader crashes and loses a change that nobody else has, those after it stay in the buffer for good.
+//! Changes that arrive too early wait in a buffer. If the buffer is full, they are dropped and
+//! resent after the next [report](super::neighbours). If a leader crashes and loses a change that
+//! no other replica has, the changes that follow it stay in the buffer permanently.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,11 +24,11 @@ use super::record::Record;
 use super::replica::Replica;
 use crate::versioning::{Dot, VersionVector};
 
-/// Changes that wait for others.
+/// The changes that are waiting for their dependencies.
 pub(super) type Buffer = BTreeMap<Dot, Sent>;
 
 impl Replica {
-    /// A neighbour has sent changes.
+    /// Handles changes sent by a neighbour.
     pub(super) fn on_changes(
         &mut self,
         from: NodeId,
@@ -60,7 +61,7 @@ impl Replica {
         Ok(())
     }
 
-    /// A neighbour has sent all of its records, which contain the changes in `seen`.
+    /// Handles a full copy of a neighbour's records. The records reflect the changes in `seen`.
     pub(super) fn on_copy(
         &mut self,
         from: NodeId,
@@ -68,8 +69,9 @@ impl Replica {
         seen: &VersionVector,
         cx: &mut Cx<'_>,
     ) -> Handled {
-        // The clock must pass these timestamps as it passes those of changes, or later writes would lose against the copy. A copy
-        // that is too far ahead is sent again after the next report.
+        // The clock must advance past the copy's timestamps, as it does for changes. Otherwise,
+        // later writes would lose to the copied values. If the timestamps are too far ahead, the
+        // copy is resent after the next report.
         let versions = records.iter().flat_map(|(_, record)| record.versions());
         let latest = versions.map(|it| it.stamp).max().unwrap_or_default();
         if self.clock.receive(latest, cx.wall_clock()).is_err() {
@@ -87,9 +89,9 @@ impl Replica {
         Ok(())
     }
 
-    /// Applies the changes in the buffer that no longer wait, and returns them.
+    /// Applies the buffered changes that have become ready, and returns them.
     pub(super) fn apply_buffered(&mut self, cx: &mut Cx<'_>) -> Result<Vec<Sent>, Halt> {
-        // They may have come in another way meanwhile.
+        // Some buffered changes may have arrived by another route in the meantime.
         let seen = &self.store.seen;
         self.buffer.retain(|dot, _| !seen.contains(*dot));
         let mut applied = Vec::new();
@@ -105,27 +107,30 @@ impl Replica {
         Ok(applied)
     }
 
-    /// Whether everything is here that comes before a change, and its timestamp is not too far ahead.
+    /// Returns whether all predecessors of `change` have been applied and its timestamp is not too
+    /// far ahead.
     fn is_next(&self, change: &Change, cx: &Cx<'_>) -> bool {
         let settings = &self.config.settings;
         let seen = &self.store.seen;
-        // An edit makes sense only in the text that its author had.
+        // Edits always wait for their dependencies, because an edit is meaningful only in the text
+        // that its author saw.
         let waits = settings.causal_order || settings.conflicts == Conflicts::Edits;
         let waits = waits && settings.planted != Planted::IgnoreCauses;
         seen.get(change.dot.actor) + 1 == change.dot.counter
             && (!waits || seen.dominates(&change.after))
-            // A clock that followed one from the far future would take this replica's later writes along.
+            // Accepting a far-future timestamp would push this replica's later writes into the
+            // future too.
             && self.clock.clone().receive(change.stamp, cx.wall_clock()).is_ok()
     }
 
-    /// Applies a change of another leader that is next.
+    /// Applies another leader's change, which must be ready.
     fn apply_next(&mut self, sent: &Sent, cx: &mut Cx<'_>) -> Handled {
         let received = self.clock.receive(sent.change.stamp, cx.wall_clock());
         received.expect("what is next is not too far ahead");
         self.apply(sent, cx)
     }
 
-    /// Applies a change, and tells the conflict that it meets.
+    /// Applies a change and reports any resulting conflict.
     pub(super) fn apply(&mut self, sent: &Sent, cx: &mut Cx<'_>) -> Handled {
         let here = self.surroundings(cx);
         let change = &sent.change;
@@ -134,7 +139,7 @@ impl Replica {
         }
         self.settle_grant(change, cx)?;
         match change.update {
-            // The users of this replica may have typed meanwhile.
+            // This replica's users may have made more edits in the meantime.
             Update::Edits(_) if self.config.settings.transforms_texts() => {
                 self.submit(&change.key, cx)
             }

@@ -1,29 +1,37 @@
-//! Eviction: with synchronous detection, a majority of the leaders continues without one that is silent.
+//! Eviction, which lets a majority of the leaders continue without an unresponsive leader when
+//! conflicts are detected synchronously.
 //!
 //! ```text
 //!   member ── silent for longer than the timeout ──► evicted ── is heard again, and has caught up ──► member
 //! ```
 //!
-//! Every leader sends its regular report to every other, and keeps its own list of members. A [claim](super::claims) needs a grant
-//! from each member, and the members must be a majority of all leaders: the *primary component*. A leader outside it refuses writes.
+//! Every leader sends its periodic report to every other leader, and keeps its own list of members.
+//! A [claim](super::claims) needs a grant from each member, and the members must form a majority of
+//! all leaders, called the *primary component*. A leader outside the primary component rejects
+//! writes.
 //!
 //! # Safety
 //!
-//! The lists may differ, and may be wrong, because safety does not depend on them. Two majorities share a leader, and that leader
-//! grants a key to the second writer only after it has applied the first write, and only if the second writer has seen that write.
-//! This needs three rules that a cluster without eviction can do without, because there the first writer is always asked:
+//! The member lists may differ or be wrong, because safety does not depend on them. Any two
+//! majorities share a leader. That leader grants a key to the second writer only after it has
+//! applied the first write, and only if the second writer has seen that write. This relies on three
+//! rules, which a cluster without eviction does not need because it always consults the first
+//! writer:
 //!
-//! 1. A grant is durable before its verdict is sent, and it never expires ([`grants`](super::grants)).
-//! 2. A leader makes a change durable before it sends or reports it. A write therefore cannot survive elsewhere after its own leader
-//!    has forgotten it, and a report is never taken back.
-//! 3. A grant ends when its claim is abandoned, or when the write has arrived. If neither happens, the granting leader repeats its
-//!    verdict. The claiming leader then waits for a report that covers everything it has applied, and answers with a release.
+//! 1. A grant is durable before its verdict is sent, and it never expires
+//!    ([`grants`](super::grants)).
+//! 2. A leader makes a change durable before sending or reporting it. A write therefore cannot
+//!    survive elsewhere after its own leader has lost it, and a report is never retracted.
+//! 3. A grant ends when its claim is abandoned or its write arrives. If neither happens, the
+//!    granting leader resends its verdict. The claiming leader then waits for a report that covers
+//!    all the changes it has applied, and responds with a release.
 //!
 //! # What real systems do
 //!
-//! Galera's nodes agree on each new membership, and measure the majority against the previous primary component, so a cluster can
-//! shrink step by step. They replicate the write itself before they certify it, so the survivors can finish what an evicted node began.
-//! Here a key stays locked if its writer was evicted in the middle of a claim, until that leader is back.
+//! Galera's nodes agree on each new membership and measure the majority against the previous
+//! primary component, so a cluster can shrink step by step. They replicate a write before
+//! certifying it, so the survivors can finish what an evicted node began. In this implementation, a
+//! key whose writer is evicted during a claim stays locked until that leader returns.
 
 use std::collections::BTreeMap;
 
@@ -39,14 +47,15 @@ use super::store::Store;
 use crate::replication::vocabulary::amount;
 use crate::versioning::VersionVector;
 
-/// The state of a leader in a cluster that evicts.
+/// A leader's eviction state, in a cluster that uses eviction.
 #[derive(Clone, Debug)]
 pub(super) struct Eviction {
     timeout: Span,
     /// The other leaders.
     peers: BTreeMap<NodeId, Peer>,
     pub(super) grants: Grants,
-    /// Finished claims whose grants another leader still holds, and the changes that it must report before they are released.
+    /// The finished claims for which another leader still holds a grant. Each maps to the changes
+    /// that the holder must report before the grant is released.
     releases: BTreeMap<(NodeId, u64), VersionVector>,
 }
 
@@ -60,12 +69,14 @@ struct Peer {
 enum Standing {
     Member,
     Evicted,
-    /// It was evicted and has been heard since. It is a member again once it reports these changes.
+    /// The leader was evicted but has since sent a report. It becomes a member again once it
+    /// reports having applied these changes.
     Joining(VersionVector),
 }
 
 impl Eviction {
-    /// `None` for a follower, and in a cluster that does not evict.
+    /// Creates the eviction state at boot. Returns `None` for a follower or in a cluster without
+    /// eviction.
     pub(super) fn boot(
         config: &ReplicaConfig,
         store: &mut Store,
@@ -77,7 +88,7 @@ impl Eviction {
         let Some(timeout) = config.topology.evict_after.filter(|_| claims) else {
             return Ok(None);
         };
-        // A restart without a crash keeps writes that were never synced.
+        // A restart without a crash preserves unsynced writes, so they must be synced now.
         store.sync(cx.disk())?;
         let peer = Peer {
             last_heard: cx.clock(),
@@ -92,7 +103,7 @@ impl Eviction {
         }))
     }
 
-    /// The other leaders that are not members.
+    /// Returns the other leaders that are not members.
     pub(super) fn evicted(&self) -> impl Iterator<Item = NodeId> + '_ {
         self.peers.keys().copied().filter(|it| !self.is_member(*it))
     }
@@ -102,30 +113,33 @@ impl Eviction {
         peer.is_some_and(|it| it.standing == Standing::Member)
     }
 
-    /// Whether this leader and `others` more are a majority of all leaders.
+    /// Returns whether this leader and a further `others` leaders together form a majority of all
+    /// leaders.
     pub(super) fn is_majority_with(&self, others: usize) -> bool {
         2 * (others + 1) > self.peers.len() + 1
     }
 
-    /// Whether this leader is in the primary component.
+    /// Returns whether this leader is in the primary component.
     pub(super) fn is_primary(&self) -> bool {
         self.is_majority_with(self.peers.len() - self.evicted().count())
     }
 
-    /// Any message is a sign of life.
+    /// Records the arrival of a message from `from`. Any message shows that its sender is alive.
     pub(super) fn hear(&mut self, from: NodeId, now: LocalInstant) {
         if let Some(peer) = self.peers.get_mut(&from) {
             peer.last_heard = now;
         }
     }
 
-    /// Another leader holds a grant for a claim that has ended. `applied` includes the claim's write, if there was one.
+    /// Schedules the release of a grant that `holder` still holds for a finished claim. `applied`
+    /// includes the claim's write, if there was one.
     pub(super) fn release_later(&mut self, holder: NodeId, number: u64, applied: &VersionVector) {
         let release = self.releases.entry((holder, number));
         release.or_insert_with(|| applied.clone());
     }
 
-    /// Another leader reports the changes `seen`, while this one has `applied`.
+    /// Handles another leader's report that it has applied the changes in `seen`. `applied` is the
+    /// set of changes that this leader has applied.
     pub(super) fn on_report(
         &mut self,
         from: NodeId,
@@ -136,7 +150,8 @@ impl Eviction {
         let Some(peer) = self.peers.get_mut(&from) else {
             return;
         };
-        // The target stays fixed, or a busy cluster would always be ahead of the report.
+        // The catch-up target is set only once. Otherwise, in a busy cluster, the target would
+        // always be ahead of the report.
         if peer.standing == Standing::Evicted {
             peer.standing = Standing::Joining(applied.clone());
         }
@@ -154,7 +169,8 @@ impl Eviction {
 }
 
 impl Replica {
-    /// Runs with each regular report: evicts silent leaders, and asks about grants that are still held.
+    /// Evicts unresponsive leaders and resends the verdicts for outstanding grants. Runs with each
+    /// periodic report.
     pub(super) fn watch_leaders(&mut self, cx: &mut Cx<'_>) -> Handled {
         let Some(eviction) = &mut self.eviction else {
             return Ok(());
@@ -163,7 +179,7 @@ impl Replica {
             if cx.clock().since(peer.last_heard) > eviction.timeout {
                 peer.standing = Standing::Evicted;
             }
-            // Leaders that send changes to this one get a report anyway.
+            // Leaders that send changes to this leader already receive a report.
             if !self.config.topology.has_link(*id, self.id, now(cx)) {
                 let seen = self.store.seen.clone();
                 cx.send(*id, Message::Report { seen, asks: false });
@@ -176,7 +192,7 @@ impl Replica {
         self.stop_waiting_for_evicted(cx)
     }
 
-    /// What views say about a leader that has evicted others.
+    /// Returns the status text that views show for a leader that has evicted others.
     pub(super) fn eviction_status(&self) -> Option<String> {
         let eviction = self.eviction.as_ref()?;
         match eviction.evicted().count() as u64 {

@@ -1,7 +1,9 @@
-//! The keys that a leader has granted to others, in a cluster that [evicts](super::eviction).
+//! The keys that a leader has granted to other leaders, in a cluster that uses
+//! [eviction](super::eviction).
 //!
-//! Each grant is a row in the engine, so it survives a crash. Two claims of one leader for one key are separate grants: abandoning the
-//! second must not unlock a key whose first write is still in flight.
+//! Each grant is stored as a row in the engine, so it survives a crash. Two claims by the same
+//! leader for the same key get separate grants, because abandoning the second claim must not unlock
+//! a key whose first write is still in flight.
 
 use std::collections::BTreeMap;
 
@@ -14,20 +16,20 @@ use super::store::Store;
 use crate::storage;
 use crate::versioning::VersionVector;
 
-/// Begins the keys of the rows. The claim follows.
+/// The prefix of a grant's row key. The claim's identifier follows it.
 const ROW_PREFIX: u8 = b'g';
 
-/// The claiming leader, and its number for the claim.
+/// The identifier of a claim, which consists of the claiming leader and its claim number.
 pub(super) type ClaimId = (NodeId, u64);
 
-/// See the [module](self).
+/// A leader's durable grants. See the [module](self).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Grants(BTreeMap<ClaimId, Grant>);
 
 #[derive(Clone, Debug)]
 pub(super) struct Grant {
     pub(super) key: Bytes,
-    /// The changes that the claiming leader had applied when it asked.
+    /// The changes that the claiming leader had applied when it made the claim.
     pub(super) seen: VersionVector,
 }
 
@@ -47,13 +49,13 @@ impl Grants {
         self.0.keys().copied()
     }
 
-    /// Whether a leader other than `claimant` holds `key`.
+    /// Returns whether a leader other than `claimant` holds `key`.
     pub(super) fn is_held_against(&self, key: &Bytes, claimant: NodeId) -> bool {
         let mut grants = self.0.iter();
         grants.any(|((holder, _), grant)| *holder != claimant && grant.key == *key)
     }
 
-    /// Adds a grant, and waits until it is durable.
+    /// Adds a grant and waits until it is durable.
     pub(super) fn add(
         &mut self,
         claim: ClaimId,
@@ -71,7 +73,7 @@ impl Grants {
         Ok(())
     }
 
-    /// Removes a grant. If a crash brings it back, it is released again.
+    /// Removes a grant. If a crash undoes the removal, the grant is released again later.
     pub(super) fn remove(
         &mut self,
         claim: ClaimId,
@@ -84,8 +86,9 @@ impl Grants {
         Ok(())
     }
 
-    /// The claims that ended no later than `change` was made. A leader has one open claim per key, so its next change of the key
-    /// ends that claim. An older change that arrives late does not.
+    /// Returns the claims that had ended by the time `change` was made. A leader has at most one
+    /// open claim per key, so its next change to the key ends that claim. An older change that
+    /// arrives late does not end the claim.
     pub(super) fn ended_by(&self, change: &Change) -> Vec<ClaimId> {
         let ended = self.0.iter().filter(|((holder, _), grant)| {
             *holder == change.leader && grant.key == change.key && !grant.seen.contains(change.dot)

@@ -1,4 +1,4 @@
-//! What nodes send to each other, and the timers that they set.
+//! The messages that nodes exchange and the timers that they set.
 
 use std::sync::Arc;
 
@@ -13,96 +13,101 @@ use crate::replication::log::Call;
 use crate::replication::vocabulary::{CALL_BYTES, ENVELOPE_BYTES, kinds, value_bytes};
 use crate::versioning::VersionVector;
 
-/// A request of a client.
+/// A client's request.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Asked {
-    /// Who gets the answer.
+    /// The client that receives the response.
     pub client: NodeId,
-    /// Its call.
+    /// The client's call.
     pub call: Call,
-    /// What to do.
+    /// The operation to perform.
     pub operation: Operation,
-    /// The text that the client has seen last under this key, if texts are merged (`texts.rs`).
+    /// The version of the text that the client last saw under this key, if texts are merged
+    /// (`texts.rs`).
     pub seen: CausalContext,
 }
 
-/// A change on its way.
+/// A change in transit between replicas.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Sent {
-    /// The change.
+    /// The change being sent.
     pub change: Arc<Change>,
-    /// The replicas that it has passed, its leader first. It is not sent to them again.
+    /// The replicas that the change has passed through, starting with the originating leader. The
+    /// change is not sent to these replicas again.
     pub path: Arc<[NodeId]>,
 }
 
-/// What nodes send to each other.
+/// A message of the multi-leader protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// To a replica: do this.
+    /// A client's request to a replica.
     Request(Arc<Asked>),
-    /// To a client: the result of a call.
+    /// The result of a successful call, sent to the client.
     Done {
-        /// The call.
+        /// The call being answered.
         call: Call,
-        /// What was read.
+        /// The value that was read, if any.
         value: Option<Bytes>,
-        /// The number of a key that was created.
+        /// The number of the key that was created, if any.
         number: u64,
     },
-    /// To a client: the call has had no effect.
+    /// A notice to the client that its call failed without taking effect.
     Failed {
-        /// The call.
+        /// The call that this message responds to.
         call: Call,
-        /// Why.
+        /// The reason for the failure.
         reason: Reason,
     },
-    /// To a neighbour: apply these.
+    /// Changes for a neighbour to apply.
     Changes {
-        /// In an order in which they can be applied.
+        /// The changes, in an order in which they can be applied.
         changes: Arc<[Sent]>,
-        /// Whether the neighbour lacks more, and should report again at once.
+        /// Whether the neighbour is still missing changes and should send another report
+        /// immediately.
         has_more: bool,
     },
-    /// To a neighbour that sends changes: this is what I have.
+    /// A report of the changes that a replica has applied, sent to a neighbour from which it
+    /// receives changes.
     Report {
-        /// The changes that are applied.
+        /// The changes that the sender has applied.
         seen: VersionVector,
-        /// Whether it is new here, or lacks more: everything else is to be sent at once.
+        /// Whether all missing changes should be sent immediately, because the sender is new or
+        /// knows that it is still missing changes.
         asks: bool,
     },
-    /// To a neighbour that lacks changes which the log no longer has: all records.
+    /// A copy of all records, sent when a neighbour needs changes that are no longer in the log.
     Copy {
-        /// By key.
+        /// The records, with their keys.
         records: Arc<[(Bytes, Arc<Record>)]>,
-        /// The changes that are in them.
+        /// The changes that the records reflect.
         seen: VersionVector,
     },
-    /// To another leader: may I write this key?
+    /// A request to another leader for permission to write a key.
     Claim {
-        /// Names the claim.
+        /// The number that identifies the claim.
         number: u64,
-        /// The key.
+        /// The key being claimed.
         key: Bytes,
-        /// The changes that the leader has applied.
+        /// The changes that the claiming leader has applied.
         seen: VersionVector,
     },
-    /// To a leader: yes, or no.
+    /// A leader's response that grants or refuses a claim.
     Verdict {
         /// See [`Message::Claim`].
         number: u64,
-        /// Whether it may.
+        /// Whether the claim is granted.
         is_granted: bool,
     },
-    /// To another leader: the claim was given up.
+    /// A notice to another leader that a claim has been abandoned.
     Release {
         /// See [`Message::Claim`].
         number: u64,
     },
-    /// To the first leader: give these edits their place.
+    /// A request for the first leader to assign these edits a position in the edit order.
     Submit {
-        /// The text.
+        /// The key of the text.
         key: Bytes,
-        /// The edits.
+        /// The edits to order.
         submission: Arc<ClientMessage>,
     },
 }
@@ -162,20 +167,20 @@ fn operation_bytes(operation: &Operation) -> u32 {
     (operation.key().len() + value) as u32
 }
 
-/// The timers of nodes.
+/// A timer that a node sets for itself.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// A replica: tell the neighbours what is here.
+    /// A replica is due to report its applied changes to its neighbours.
     Report,
-    /// A replica: links are added or removed now.
+    /// A replica's links are due to be added or removed.
     Rewire,
-    /// A leader: some replicas have not answered a claim.
+    /// A leader's claim has timed out before all other leaders responded.
     ClaimExpires(u64),
-    /// A leader: another one has neither written the key that it was granted, nor given it up.
+    /// A grant has timed out before its holder wrote or released the key.
     GrantExpires(Bytes, u64),
-    /// A client: stop waiting for a call.
+    /// A client's call has timed out.
     GiveUp(Call),
-    /// A client: try another leader.
+    /// A client is due to retry a call at another leader.
     Retry(Call),
 }
 

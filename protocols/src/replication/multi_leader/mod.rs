@@ -1,7 +1,8 @@
-//! Multi-leader replication: several replicas accept writes, and send them to each other afterwards.
+//! Multi-leader replication, in which several replicas accept writes and exchange them afterwards.
 //!
-//! A data centre, a phone that was offline for a week and a browser tab all want to write without asking anybody. Each has a leader of
-//! its own, which answers at once. The price is a *conflict* whenever two leaders change the same key before they have heard of each other.
+//! A data centre, a phone that has been offline for a week and a browser tab all need to write
+//! without coordination. Each has its own leader, which responds immediately. The cost is a
+//! *conflict* whenever two leaders change the same key before receiving each other's change.
 //!
 //! ```text
 //!   client          leader 1                     leader 2          client
@@ -15,55 +16,65 @@
 //!
 //! # Changes
 //!
-//! A leader numbers its writes. A [`Change`] carries that number, the changes that its leader had applied before (`after`), and a
-//! timestamp. So every replica can tell, without asking, whether a change follows another one or conflicts with it.
+//! A leader gives each write a sequence number. A [`Change`] carries that number, the changes that
+//! its leader had already applied (`after`), and a timestamp. Every replica can therefore determine
+//! locally whether one change follows another or conflicts with it.
 //!
-//! - **Order** (`delivery.rs`): the changes of one leader are applied in their order. With `causal_order`, which is the default, a change
-//!   also waits for those that its leader had applied before it. Without it, a reply can appear before the question.
-//! - **Topology** ([`topology`]): each replica sends what it applies to its neighbours. A change carries the replicas that it has passed,
-//!   and is not sent back to them. Followers are neighbours that take no writes.
-//! - **Loss**: replicas regularly report to their neighbours what they have, and are sent what they lack (`neighbours.rs`). A device that
-//!   was offline, a replica that has restarted and one with a new link catch up in the same way. If a neighbour no longer has the changes
-//!   in its log, it sends a copy of all records.
+//! - **Order** (`delivery.rs`): each leader's changes are applied in order. With `causal_order`,
+//!   the default, a change also waits for the changes that its leader had already applied. Without
+//!   it, a reply can appear before its question.
+//! - **Topology** ([`topology`]): each replica forwards the changes that it applies to its
+//!   neighbours. A change lists the replicas that it has passed through, and is not sent back to
+//!   them. Followers are neighbours that do not accept writes.
+//! - **Loss**: replicas periodically report their changes to their neighbours, which send any that
+//!   are missing (`neighbours.rs`). A device that was offline, a restarted replica and a replica
+//!   with a new link all catch up this way. A neighbour whose log no longer has the changes sends a
+//!   copy of all records instead.
 //!
 //! # Conflicts
 //!
-//! All replicas find a conflict by themselves, and have to resolve it alike. [`Conflicts`] lists the rules, and `record.rs` applies them.
-//! A [handler] is a rule of one's own. Counters, sets and lists need no rule (`data.rs`), and texts can be merged (`texts.rs`), or edited
-//! through the first leader (`transform.rs`). Where conflicts must not happen at all:
+//! Each replica detects a conflict independently, and all must resolve it in the same way.
+//! [`Conflicts`] lists the rules, and `record.rs` applies them. A [handler] is a custom rule.
+//! Counters, sets and lists need no rule (`data.rs`). Texts can be merged (`texts.rs`) or edited
+//! through the first leader (`transform.rs`). There are two ways to avoid conflicts altogether:
 //!
-//! - [`WritesAt::Home`]: all writes of a key go to one leader. When the key moves to another one, both can have writes under way.
-//! - [`Detection::Synchronous`] (`claims.rs`): a leader asks all others before it accepts a write. It then needs all of them, and a round
-//!   trip, for each write: what multi-leader replication was to avoid. With [`Nodes::evicting_after`], a majority continues without
-//!   leaders that are silent (`eviction.rs`).
+//! - [`WritesAt::Home`]: all writes to a key go to one leader. While the key moves to another
+//!   leader, both can have writes in progress.
+//! - [`Detection::Synchronous`] (`claims.rs`): a leader consults all other leaders before it
+//!   accepts a write. Each write then needs every leader and a round trip, which is what
+//!   multi-leader replication was meant to avoid. With [`Nodes::evicting_after`], a majority
+//!   continues without unresponsive leaders (`eviction.rs`).
 //!
 //! # Invariants
 //!
-//! 1. A leader answers a write only when it is durable, and a read only when what it returns is. Otherwise a crash could take back
-//!    what a client has seen.
-//! 2. A dot names one change. A leader draws a new actor identifier each time it starts, so that it never reuses a number that others know
-//!    from before the crash.
-//! 3. A replica applies the changes of a leader in their order, and each once.
-//! 4. Replicas that have applied the same changes hold the same, with every rule but [`Conflicts::LastReceived`], and with handlers that
-//!    depend on nothing but the values.
-//! 5. No write disappears silently: what a rule discards is in a [note](Note::Conflict).
-//! 6. A leader applies a request once, however often it arrives (`requests.rs`).
+//! 1. A leader acknowledges a write only once it is durable, and answers a read only once the
+//!    returned value is durable. Otherwise, a crash could undo something that a client has seen.
+//! 2. A dot identifies exactly one change. A leader picks a new random actor identifier at each
+//!    start, so it never reuses a number that other replicas saw before the crash.
+//! 3. A replica applies each leader's changes in order, and exactly once.
+//! 4. Replicas that have applied the same changes hold the same data. This is true for every rule
+//!    except [`Conflicts::LastReceived`], provided that handlers depend only on the values.
+//! 5. No write disappears silently. Anything that a rule discards is recorded in a
+//!    [note](Note::Conflict).
+//! 6. A leader applies a request only once, however often it arrives (`requests.rs`).
 //!
-//! With `causal_order`, a client that stays with one replica gets causal consistency, unless wall clocks decide which write wins. A
-//! client that moves on after `retry_after` gives that up to stay available.
+//! With `causal_order`, a client that stays with one replica gets causal consistency, unless wall
+//! clocks decide which write wins. A client that switches replicas after `retry_after` trades that
+//! guarantee for availability.
 //!
 //! # What real systems do
 //!
 //! | system | leaders | conflicts |
 //! |---|---|---|
-//! | MySQL, circular | ring; a change carries only the ID of its origin | none are detected: what arrives last stays |
-//! | MySQL Group Replication | all to all | certified before the commit: the later one fails |
+//! | MySQL, circular | ring; a change carries only the ID of its origin | not detected; the last change to arrive wins |
+//! | MySQL Group Replication | all to all | certified before the commit; the later write fails |
 //! | Galera | all to all | certified before the commit; a silent node is dropped after `evs.suspect_timeout` |
 //! | PostgreSQL BDR | all to all | the last write wins, or a handler |
-//! | Oracle GoldenGate, Tungsten | any | rules by column, or a handler |
-//! | CouchDB | any, also devices | all revisions are kept; a read returns one winner, and the application deletes the others |
+//! | Oracle GoldenGate, Tungsten | any | per-column rules, or a handler |
+//! | CouchDB | any, including devices | all revisions are kept; a read returns one winner, and the application deletes the others |
 //!
-//! They detect conflicts by row and not by transaction, as this does by key.
+//! These systems detect conflicts per row rather than per transaction, just as this module detects
+//! them per key.
 
 mod change;
 mod claims;

@@ -1,12 +1,13 @@
-//! Sending changes to neighbours, and sending again what they lack.
+//! The code that sends changes to neighbours and resends any that they are missing.
 //!
 //! ```text
-//!   leader 1 ── change 1.7 ──────────────► leader 2      at once, to every neighbour
-//!            ◄── report: has 1.1 to 1.5 ───               regularly
-//!            ── change 1.6, 1.7 ─────────►               since 1.6 is missing and did not come since the last report
+//!   leader 1 ── change 1.7 ──────────────► leader 2      immediately, to every neighbour
+//!            ◄── report: has 1.1 to 1.5 ───               periodically
+//!            ── change 1.6, 1.7 ─────────►               1.6 is missing and has not arrived since the last report
 //! ```
 //!
-//! A report is all that it takes to catch up: after a loss, a crash, a week offline, or with a new link.
+//! A report is all that a replica needs in order to catch up, whether after a lost message, a
+//! crash, a week offline or the addition of a link.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -21,24 +22,25 @@ use super::replica::Replica;
 use super::store::Receipt;
 use crate::versioning::{Dot, VersionVector};
 
-/// How many changes are sent again at a time.
+/// The maximum number of changes that are resent in one message.
 const BATCH: usize = 500;
 
-/// What a replica knows of a neighbour that it sends changes to.
+/// A replica's record of a neighbour to which it sends changes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Neighbour {
-    /// What it had when it reported last.
+    /// The changes that the neighbour had at its last report.
     pub(super) seen: VersionVector,
-    /// It has all changes in the log before this place.
+    /// The log position up to which the neighbour has every change (exclusive).
     place: u64,
 }
 
 pub(super) type Neighbours = BTreeMap<NodeId, Neighbour>;
 
 impl Replica {
-    /// Sends changes that were just applied to all neighbours that need them from here.
+    /// Sends newly applied changes to all neighbours that need them from this replica.
     ///
-    /// Every handler that applies changes calls this before it sends anything else about them, so eviction syncs them here.
+    /// Every handler that applies changes calls this method before sending any other message about
+    /// them. When eviction is enabled, this is therefore where the changes are synced to disk.
     pub(super) fn spread(&mut self, changes: &[Sent], cx: &mut Cx<'_>) -> Handled {
         if self.eviction.is_some() {
             self.store.sync(cx.disk())?;
@@ -66,7 +68,7 @@ impl Replica {
         Ok(())
     }
 
-    /// The change with this replica on its path.
+    /// Returns the change with this replica added to its path.
     fn pass(&self, sent: &Sent) -> Sent {
         let path = match self.config.settings.planted {
             Planted::DropPath => Arc::from([self.id]),
@@ -86,13 +88,14 @@ impl Replica {
         }
     }
 
-    /// Tells the neighbours that send changes what is here. `asks`: everything else is to be sent at once.
+    /// Reports the applied changes to the neighbours from which this replica receives changes. If
+    /// `asks` is set, those neighbours send all missing changes immediately.
     pub(super) fn report(&mut self, asks: bool, cx: &mut Cx<'_>) -> Handled {
         for sender in self.config.topology.senders(self.id, now(cx)) {
             self.report_to(sender, asks, cx);
         }
         cx.set_timer(self.config.settings.report_every, Timer::Report);
-        // What was applied since the last report becomes durable, too.
+        // Each report also makes the changes applied since the last report durable.
         self.when_durable(Receipt::None, cx)
     }
 
@@ -101,7 +104,7 @@ impl Replica {
         cx.send(sender, Message::Report { seen, asks });
     }
 
-    /// Sets a timer for the next link that is added or removed.
+    /// Sets a timer for the next addition or removal of a link.
     pub(super) fn rewire_later(&self, cx: &mut Cx<'_>) {
         let now = now(cx);
         if let Some(at) = self.config.topology.next_change(now) {
@@ -109,7 +112,7 @@ impl Replica {
         }
     }
 
-    /// A neighbour says what it has.
+    /// Handles a neighbour's report of its applied changes.
     pub(super) fn on_report(
         &mut self,
         from: NodeId,
@@ -119,13 +122,13 @@ impl Replica {
         if let Some(eviction) = &mut self.eviction {
             eviction.on_report(from, &seen, &self.store.seen, cx);
         }
-        // The link may have been removed meanwhile.
+        // The link may have been removed since the report was sent.
         if !self.config.topology.has_link(self.id, from, now(cx)) {
             return Ok(());
         }
         self.hear(from, &seen);
         let known = self.neighbours.entry(from).or_default();
-        // It may have lost in a crash what it had.
+        // The neighbour may have lost changes in a crash.
         let place = if seen.dominates(&known.seen) {
             known.place
         } else {
@@ -140,7 +143,8 @@ impl Replica {
                 false => Ok(()),
             };
         }
-        // What has come since the last report may be followed by more.
+        // If the neighbour has received more of a leader's changes since the last report, the rest
+        // may still be in flight.
         let is_stuck = |dot: Dot| asks || last_seen.get(dot.actor) == seen.get(dot.actor);
         let skips = self.config.settings.planted == Planted::SkipUnknownLeaders;
         let lacks = |it: &&Sent| {
@@ -176,7 +180,7 @@ impl Replica {
     }
 }
 
-/// How long the world has existed, by the clock of this node.
+/// Returns the time since the simulation started, according to this node's clock.
 pub(super) fn now(cx: &Cx<'_>) -> Span {
     cx.clock().since(LocalInstant::ZERO)
 }

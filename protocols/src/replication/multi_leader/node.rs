@@ -10,8 +10,8 @@ use super::replica::Replica;
 use crate::replication::node_role::{NodeRole, nodes};
 
 nodes! {
-    /// Stores keys, accepts writes, and sends them to others.
+    /// A node that stores keys, accepts writes and sends them to other replicas.
     Replica,
-    /// Sends requests.
+    /// A node that sends requests.
     Client,
 }

@@ -13,63 +13,64 @@ use crate::replication::notes::notes;
 use crate::replication::vocabulary::{self, amount};
 
 notes!(
-    /// An event. It prints as a sentence without its subject, which is the node.
+    /// An event in the trace. It is displayed as a sentence whose implied subject is the node.
     #[derive(Clone, Debug, PartialEq, Eq, Hash)]
     pub enum Note {
-        /// A replica has started and serves requests.
+        /// A replica has started and is serving requests.
         #[kind = "recovered"]
         Recovered {
-            /// How many keys it has.
+            /// The number of keys that the replica has.
             keys: u64,
         },
-        /// A replica has found concurrent writes of a key, and applied its rule.
+        /// A replica detected concurrent writes to a key and applied its conflict rule.
         #[kind = "conflict"]
         Conflict {
-            /// The key.
+            /// The key that was written concurrently.
             key: Bytes,
-            /// The rule.
+            /// The rule that was applied.
             rule: Conflicts,
-            /// What came of it.
+            /// The outcome of the conflict.
             conflict: Arc<Conflict>,
         },
-        /// A change has arrived before one that it depends on.
+        /// A change arrived before a change that it depends on.
         #[kind = "waits"]
         Waits {
-            /// Its key.
+            /// The key of the waiting change.
             key: Bytes,
-            /// Its leader.
+            /// The leader that accepted the waiting change.
             leader: NodeId,
         },
-        /// A replica sends changes again that a neighbour lacks.
+        /// A replica resends changes that a neighbour lacks.
         #[kind = "sends-again"]
         SendsAgain {
-            /// The neighbour.
+            /// The receiving neighbour.
             replica: NodeId,
-            /// How many.
+            /// The number of changes resent.
             changes: u64,
         },
-        /// A neighbour lacks changes that are no longer in the log, and gets all records.
+        /// A replica sends all its records to a neighbour that needs changes that are no longer in
+        /// the log.
         #[kind = "sends-copy"]
         SendsCopy {
-            /// The neighbour.
+            /// The receiving neighbour.
             replica: NodeId,
-            /// How many.
+            /// The number of records sent.
             records: u64,
         },
-        /// A replica has merged all records of a neighbour into its own.
+        /// A replica merged a copy of a neighbour's records into its own records.
         #[kind = "took-copy"]
         TookCopy {
-            /// The neighbour.
+            /// The neighbour that sent the copy.
             from: NodeId,
-            /// How many.
+            /// The number of records in the copy.
             records: u64,
         },
-        /// A leader has refused a write.
+        /// A leader rejected a write.
         #[kind = "refused"]
         Refused {
-            /// Its key.
+            /// The key that the write targets.
             key: Bytes,
-            /// Why.
+            /// The reason for the rejection.
             why: &'static str,
         },
         Retried,
@@ -79,7 +80,7 @@ notes!(
 );
 
 impl Note {
-    /// The sentence, with nodes called as `name` says.
+    /// Returns the note as a sentence, using `name` to name nodes.
     pub fn sentence<N: fmt::Display>(&self, name: impl Fn(NodeId) -> N) -> String {
         let text = |key: &Bytes| String::from_utf8_lossy(key).into_owned();
         match self {
@@ -123,7 +124,8 @@ impl Note {
         }
     }
 
-    /// Returns the reason of a [`Refused`](Self::Refused) note as users see it, or `None` for other notes.
+    /// Returns the user-facing reason for a [`Refused`](Self::Refused) note, or `None` for other
+    /// notes.
     pub fn refusal(&self) -> Option<&'static str> {
         match self {
             Self::Refused { why, .. } => Some(refusal_text(why)),
@@ -132,7 +134,8 @@ impl Note {
     }
 }
 
-/// The wording of a reason in [`Note::Refused`]. The reasons themselves are part of a run's digest, so they never change.
+/// Returns the display text for a reason in [`Note::Refused`]. The reasons themselves are part of a
+/// run's digest, so they must never change.
 fn refusal_text(why: &str) -> &str {
     match why {
         "another leader writes it" => "another leader has a conflicting write",
@@ -145,7 +148,8 @@ fn refusal_text(why: &str) -> &str {
 }
 
 impl Conflict {
-    /// `keeps "C" and discards "B" from leader-1: the last write wins`.
+    /// Describes the conflict, for example `keeps "C" and discards "B" from leader-1: the last
+    /// write wins`.
     pub fn in_words<N: fmt::Display>(&self, rule: Conflicts, name: impl Fn(NodeId) -> N) -> String {
         let value = |value: &Option<Bytes>| match value {
             Some(value) => format!("{:?}", String::from_utf8_lossy(value)),

@@ -1,4 +1,4 @@
-//! How changes and records are stored: parts, each with its length before it.
+//! The storage encoding of changes and records, as a sequence of length-prefixed parts.
 
 use seedbed_codec::Reader;
 pub(super) use seedbed_codec::push_bytes as push_part;
@@ -6,19 +6,19 @@ use seedbed_sim::NodeId;
 
 use crate::versioning::{ActorId, Dot, VersionVector};
 
-/// Appends a number.
+/// Appends a number as eight little-endian bytes.
 pub(super) fn push_number(number: u64, out: &mut Vec<u8>) {
     out.extend_from_slice(&number.to_le_bytes());
 }
 
-/// Appends a vector.
+/// Appends a version vector as one part.
 pub(super) fn push_vector(vector: &VersionVector, out: &mut Vec<u8>) {
     let mut part = Vec::with_capacity(vector.size_bytes());
     vector.encode(&mut part);
     push_part(&part, out);
 }
 
-/// Reads parts and numbers from the front. The error says what is missing.
+/// A reader of parts and numbers from the front of a slice. Its errors describe what is missing.
 pub(super) struct Parts<'a>(Reader<'a>);
 
 impl<'a> Parts<'a> {
@@ -57,7 +57,7 @@ impl<'a> Parts<'a> {
         u32::try_from(self.number()?).map_err(|_| "a number that is too large".to_owned())
     }
 
-    /// Nothing may be left.
+    /// Checks that no bytes remain.
     pub(super) fn finish(self) -> Result<(), String> {
         match self.rest().len() {
             0 => Ok(()),

@@ -1,13 +1,14 @@
-//! Records: what a replica stores for a key, and what concurrent writes leave of it.
+//! Records, which hold a replica's data for one key and resolve concurrent writes to it.
 //!
 //! ```text
-//!   change arrives ─► its leader had applied all versions of the key: it replaces them
-//!                  └► it had not: a conflict. The rule decides, and the conflict is noted.
+//!   change arrives ─► its leader had applied all versions of the key: the change replaces them
+//!                  └► its leader had not: the rule resolves the conflict, and a note is recorded
 //! ```
 //!
-//! Two rules decide at once, and forget what they discard: `last-write-wins` by timestamps alone, `last-received` by the order of arrival.
-//! All others keep the concurrent versions until a later write replaces them, and give the same answer from the same versions. So the order
-//! in which changes arrive makes no difference.
+//! Two rules decide immediately and forget the discarded version: `last-write-wins` compares only
+//! timestamps, and `last-received` uses the order of arrival. All other rules keep the concurrent
+//! versions until a later write replaces them, and always derive the same result from the same
+//! versions. For those rules, the order in which changes arrive makes no difference.
 
 use bytes::Bytes;
 use seedbed_sim::NodeId;
@@ -22,16 +23,16 @@ use super::transform::Shared;
 use crate::kv::Content;
 use crate::versioning::{Dot, VersionVector};
 
-/// A value of a key, and where it comes from.
+/// One value of a key, together with its origin.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Version {
-    /// The change that wrote it.
+    /// The change that wrote the value.
     pub dot: Dot,
-    /// Its leader.
+    /// The leader that accepted the write.
     pub leader: NodeId,
-    /// Its timestamp.
+    /// The timestamp of the write.
     pub stamp: Stamp,
-    /// The value; `None`: the key was deleted.
+    /// The value, or `None` if the key was deleted.
     pub value: Option<Bytes>,
 }
 
@@ -50,40 +51,43 @@ impl Version {
         })
     }
 
-    /// The order by which the last write wins. Of two equal timestamps, that of the later leader counts.
+    /// Returns the sort key for last-write-wins. If timestamps are equal, the leader listed later
+    /// wins.
     fn order(&self) -> (Stamp, NodeId, Dot) {
         (self.stamp, self.leader, self.dot)
     }
 }
 
-/// All that a replica knows of a key.
+/// Everything that a replica stores for one key.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Record {
-    /// Those that no known write has replaced, in the order of their dots.
+    /// The versions that no known write has replaced, sorted by dot.
     versions: Vec<Version>,
-    /// Changes that are replaced, also those that have not arrived.
+    /// The changes that have been replaced, including changes that have not arrived yet.
     replaced: VersionVector,
-    /// What the handler made of the versions.
+    /// The handler's result for the current versions.
     resolved: Option<Bytes>,
-    /// A counter, set or list under this key.
+    /// The counter, set or list stored under this key.
     data: Option<Data>,
-    /// What it holds instead of versions, with [`Conflicts::Edits`].
+    /// The text that is stored in place of versions under [`Conflicts::Edits`].
     text: Option<Text>,
 }
 
-/// Two or more writes of a key of which none knew of the other, or an earlier write that won by its timestamp.
+/// A conflict between two or more concurrent writes to a key, or a case where an earlier write won
+/// because of its timestamp.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Conflict {
-    /// What the key holds now.
+    /// The key's value after the conflict.
     pub kept: Option<Bytes>,
     /// The versions that clients no longer see.
     pub discarded: Vec<Version>,
-    /// Whether one of the discarded versions was written later than the one that is kept, and in its knowledge.
+    /// Whether a discarded version was written after the retained version, by a leader that had
+    /// already seen the retained version.
     pub loses_later_write: bool,
 }
 
 impl Record {
-    /// Applies a change, and returns the conflict that it meets.
+    /// Applies a change and returns any resulting conflict.
     pub(super) fn apply(
         &mut self,
         change: &Change,
@@ -109,7 +113,7 @@ impl Record {
                 return self.keep_latest(version, (known, concurrent), settings);
             }
             Conflicts::LastReceived => self.versions = vec![version],
-            // What replaces it has arrived before.
+            // A change that replaces this change has already arrived.
             _ if self.replaced.contains(change.dot) => {
                 self.versions = [known, concurrent].concat();
                 return None;
@@ -142,7 +146,7 @@ impl Record {
         })
     }
 
-    /// The last write wins, whoever knew of whom.
+    /// Keeps the version with the latest timestamp, regardless of causality.
     fn keep_latest(
         &mut self,
         version: Version,
@@ -175,7 +179,7 @@ impl Record {
         })
     }
 
-    /// The error says what is wrong with the edits.
+    /// Applies encoded edits to the text, or returns a description of what is wrong with them.
     pub(super) fn apply_edits(&mut self, edits: &[u8], settings: &Settings) -> Result<(), String> {
         let text = self.text.get_or_insert_with(|| Text::new(settings.texts));
         text.apply(edits)
@@ -188,8 +192,8 @@ impl Record {
         }
     }
 
-    /// Merges the record of another replica, which may have seen changes that this one has not, and the reverse. Returns the conflict if
-    /// that discards anything.
+    /// Merges another replica's record into this record. Each may reflect changes that the other
+    /// lacks. Returns a conflict if the merge discards anything.
     pub(super) fn merge(
         &mut self,
         other: &Self,
@@ -239,7 +243,8 @@ impl Record {
         self.conflict_between(&before, other, settings)
     }
 
-    /// What merging two records into this one has discarded, though nobody had replaced it.
+    /// Returns a conflict that lists the versions discarded when `one` and `other` were merged into
+    /// this record. Versions that a write replaced are not included.
     fn conflict_between(&self, one: &Self, other: &Self, settings: &Settings) -> Option<Conflict> {
         let mut discarded = Vec::new();
         let mut loses_later_write = false;
@@ -272,7 +277,7 @@ impl Record {
         };
     }
 
-    /// The values that no write has replaced, each once, in their order.
+    /// Returns the distinct values that no write has replaced, in sorted order.
     fn values(&self) -> Vec<Bytes> {
         let mut values: Vec<Bytes> = self
             .versions
@@ -284,7 +289,7 @@ impl Record {
         values
     }
 
-    /// Whether clients see this version.
+    /// Returns whether `version` is visible to clients.
     fn shows(&self, version: &Version, settings: &Settings) -> bool {
         match settings.conflicts {
             Conflicts::HighestReplica => self.highest() == Some(version),
@@ -292,7 +297,7 @@ impl Record {
             Conflicts::Handler if self.resolved.as_ref().is_some_and(|it| self.has_value(it)) => {
                 version.value == self.resolved
             }
-            // A handler that makes a new value is taken to have merged them all.
+            // A handler that produces a new value is assumed to have merged all versions.
             Conflicts::Merge | Conflicts::Siblings | Conflicts::Handler | Conflicts::Edits => {
                 version.value.is_some() || self.values().is_empty()
             }
@@ -305,7 +310,8 @@ impl Record {
             .any(|it| it.value.as_ref() == Some(value))
     }
 
-    /// What a handler discards if its result is one of the values.
+    /// If a handler's `result` is one of the existing values, returns a conflict that lists the
+    /// versions that the handler discards.
     pub(super) fn discarded_by(&self, result: &Bytes) -> Option<Conflict> {
         let others = self
             .versions
@@ -322,20 +328,22 @@ impl Record {
         self.versions.iter().max_by_key(|it| (it.leader, it.dot))
     }
 
-    /// The concurrent values for which a handler is to be called when the key is read.
+    /// Returns the concurrent values that the handler must resolve when the key is read, if there
+    /// are any.
     pub(super) fn unresolved(&self, settings: &Settings) -> Option<Vec<Bytes>> {
         let is_handled = settings.conflicts == Conflicts::Handler
             && settings.handler_runs == HandlerRuns::OnRead;
         Some(self.values()).filter(|it| is_handled && it.len() > 1)
     }
 
-    /// What clients read; `None`: nothing was written, or it was deleted.
+    /// Returns the content that clients read, or `None` if the key was never written or has been
+    /// deleted.
     pub fn content(&self, settings: &Settings) -> Option<Content> {
         if let Some(content) = self.data.as_ref().and_then(Data::content) {
             return Some(content);
         }
         if let Some(text) = &self.text {
-            // An empty text is as good as none.
+            // An empty text counts as absent.
             let text = text.content();
             return (!text.is_empty()).then_some(Content::Value(text));
         }
@@ -363,17 +371,17 @@ impl Record {
         }
     }
 
-    /// The versions that no write has replaced.
+    /// Returns the versions that no write has replaced.
     pub fn versions(&self) -> &[Version] {
         &self.versions
     }
 
-    /// A counter, set or list under this key.
+    /// Returns the counter, set or list stored under this key.
     pub(super) fn data(&self) -> Option<&Data> {
         self.data.as_ref()
     }
 
-    /// The text under this key, whose edits the first leader puts in order.
+    /// Returns the text stored under this key, whose edits are ordered by the first leader.
     pub(super) fn shared_text(&mut self) -> &mut Shared {
         let text = self.text.get_or_insert_with(|| Text::new(Texts::Transform));
         match text {
@@ -382,12 +390,12 @@ impl Record {
         }
     }
 
-    /// The text under this key.
+    /// Returns the text stored under this key.
     pub(super) fn text(&self) -> Option<&Text> {
         self.text.as_ref()
     }
 
-    /// Bytes on the wire.
+    /// Returns the wire size in bytes.
     pub(super) fn size_bytes(&self) -> usize {
         let value = |it: &Version| 40 + it.value.as_ref().map_or(0, Bytes::len);
         let values = self.versions.iter().map(value).sum::<usize>();
@@ -396,7 +404,7 @@ impl Record {
         values + self.replaced.size_bytes() + data + text
     }
 
-    /// The record as engines store it.
+    /// Encodes the record for storage in an engine.
     pub(super) fn encode(&self) -> Bytes {
         let mut out = Vec::new();
         push_number(self.versions.len() as u64, &mut out);
@@ -413,7 +421,7 @@ impl Record {
         out.into()
     }
 
-    /// The reverse; the error says what is wrong.
+    /// Decodes a stored record, or returns a description of the problem.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
         let mut parts = Parts::new(bytes);
         let mut versions = Vec::new();

@@ -1,4 +1,5 @@
-//! A replica: accepts writes if it is a leader, and applies those of others.
+//! The replica, which applies the writes of other replicas and, if it is a leader, accepts writes
+//! from clients.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -27,25 +28,25 @@ use crate::kv::{Content, Operation};
 use crate::replication::node_role::NodeRole;
 use crate::versioning::{ActorId, Dot, VersionVector};
 
-/// How many conflicts views show.
+/// The maximum number of conflicts that views show.
 const CONFLICTS_MAX: usize = 4;
 
-/// A replica.
+/// A leader or follower in a multi-leader cluster.
 #[derive(Clone)]
 pub struct Replica {
     pub(super) config: ReplicaConfig,
     pub(super) id: NodeId,
-    /// Names the changes of this life.
+    /// The actor identifier for this incarnation's changes.
     pub(super) actor: ActorId,
     pub(super) clock: StampClock,
     pub(super) store: Store,
     pub(super) buffer: Buffer,
     pub(super) neighbours: Neighbours,
     pub(super) claims: Claims,
-    /// `None` unless this is a leader in a cluster that evicts.
+    /// The eviction state, or `None` unless this is a leader in a cluster that uses eviction.
     pub(super) eviction: Option<Eviction>,
     pub(super) editing: Editing,
-    /// The latest conflicts, newest first, and how many there were.
+    /// The most recent conflicts, newest first.
     pub(super) conflicts: VecDeque<(Bytes, Arc<Conflict>)>,
     pub(super) conflict_count: u64,
 }
@@ -58,7 +59,8 @@ impl NodeRole<Node> for Replica {
         let mut store = Store::open(&config.storage, settings, cx.disk())?;
         let mut replica = Self {
             id: cx.node(),
-            // What was not durable may have reached others, so its numbers are taken.
+            // Changes that were not durable may have reached other replicas, so their numbers must
+            // not be reused.
             actor: match settings.planted {
                 Planted::ReuseActor => ActorId(cx.node().0),
                 _ => ActorId(cx.random().next_u64() as u32),
@@ -108,7 +110,7 @@ impl NodeRole<Node> for Replica {
     fn on_timer(&mut self, timer: Timer, cx: &mut Cx<'_>) -> Handled {
         match timer {
             Timer::Report => {
-                // Some may have waited for this replica's clock.
+                // Some buffered changes may have been waiting for this replica's clock to catch up.
                 let applied = self.apply_buffered(cx)?;
                 self.spread(&applied, cx)?;
                 self.watch_leaders(cx)?;
@@ -140,12 +142,12 @@ impl NodeRole<Node> for Replica {
 }
 
 impl Replica {
-    /// The changes that this replica has applied.
+    /// Returns the changes that this replica has applied.
     pub fn applied(&self) -> &VersionVector {
         &self.store.seen
     }
 
-    /// The changes in its log, newest first.
+    /// Returns the changes in this replica's log, newest first.
     pub fn logged_changes(&self) -> impl Iterator<Item = &Arc<Change>> {
         self.store.latest_changes().map(|sent| &sent.change)
     }
@@ -161,7 +163,7 @@ impl Replica {
         }
     }
 
-    /// A client asks for something.
+    /// Handles a client's request.
     fn on_asked(&mut self, asked: &Arc<Asked>, cx: &mut Cx<'_>) -> Handled {
         let key = asked.operation.key();
         if asked.operation.is_read() {
@@ -228,7 +230,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Writes, and answers the client as soon as that is durable.
+    /// Performs a write, and responds to the client once the write is durable.
     pub(super) fn write(&mut self, asked: &Asked, cx: &mut Cx<'_>) -> Handled {
         let mut key = asked.operation.key().clone();
         let mut number = 0;
@@ -253,7 +255,7 @@ impl Replica {
                 }
             };
         }
-        // Only what is merged depends on what there is.
+        // Only updates that are merged need to read the existing record.
         let is_merged = written_value(&asked.operation).is_none()
             || self.config.settings.conflicts == Conflicts::Edits;
         let record = match is_merged {
@@ -278,7 +280,8 @@ impl Replica {
         }
     }
 
-    /// What an operation changes of a record. The error says why it is not possible.
+    /// Returns the update that an operation makes to `record`, or the reason why the operation is
+    /// not possible.
     fn update(&self, record: &Record, asked: &Asked, cx: &Cx<'_>) -> Result<Update, &'static str> {
         let (settings, operation) = (&self.config.settings, &asked.operation);
         if settings.conflicts == Conflicts::Edits
@@ -309,7 +312,7 @@ impl Replica {
         Ok(Update::Data(delta))
     }
 
-    /// The next number for a key under this one.
+    /// Returns the next auto-increment number for a key under `prefix`.
     fn next_number(&self, prefix: &Bytes) -> u64 {
         let settings = &self.config.settings;
         let greatest = self.store.greatest_number(prefix);
@@ -330,7 +333,7 @@ impl Replica {
         next
     }
 
-    /// Makes an update a change, applies it, and sends it to the neighbours.
+    /// Turns an update into a change, applies it, and sends it to the neighbours.
     pub(super) fn accept(&mut self, key: Bytes, update: Update, cx: &mut Cx<'_>) -> Handled {
         let after = self.store.seen.clone();
         let change = Change {
@@ -389,7 +392,7 @@ impl Replica {
     }
 }
 
-/// The answer to a write; `number` is that of the key that it created.
+/// Builds the response to a write. If the write created a key, `number` is that key's number.
 fn acknowledgement(asked: &Asked, number: u64) -> Message {
     Message::Done {
         call: asked.call,
@@ -407,7 +410,8 @@ fn written_value(operation: &Operation) -> Option<&Bytes> {
     }
 }
 
-/// The text that an operation makes of another, if it does. The error says why its value is none.
+/// Returns the text that an operation writes, or `None` if it does not write a value. The inner
+/// error gives the reason why the value is not valid text.
 fn written_text(operation: &Operation) -> Option<Result<&str, &'static str>> {
     if let Operation::Delete { .. } = operation {
         return Some(Ok(""));

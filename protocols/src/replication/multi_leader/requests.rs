@@ -1,10 +1,12 @@
-//! The latest write of each client, by which a leader recognises a request that arrives twice.
+//! A table of each client's latest write, which lets a leader recognise duplicate requests.
 //!
-//! The network can duplicate a request, and a client repeats one whose answer is lost. Applying it again would count an increment
-//! twice, or bring back a value that later writes have replaced. A client has one write open at a time and numbers its calls, so the
-//! latest call is all that a leader must remember. It is stored in the same batch as the write.
+//! The network can duplicate a request, and a client resends a request whose response is lost.
+//! Applying the request again would count an increment twice, or restore a value that later writes
+//! have replaced. A client numbers its calls and has only one write outstanding, so a leader needs
+//! to remember only the latest call. The call is stored in the same batch as the write.
 //!
-//! Leaders do not share this table. A client that retries at another leader writes twice.
+//! Leaders do not share this table, so a write is applied twice if the client retries it at another
+//! leader.
 
 use std::collections::BTreeMap;
 
@@ -14,31 +16,33 @@ use super::parts::{Parts, push_number};
 use crate::replication::log::Call;
 use crate::storage::Change;
 
-/// Begins the keys of the table's rows. The client follows.
+/// The prefix of the table's row keys. The client's identifier follows it.
 pub(super) const ROW_PREFIX: u8 = b'r';
 
-/// What to do with a write request.
+/// The decision on how to handle a write request.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Admission {
-    /// Handle it.
+    /// The request is new and should be handled.
     New,
-    /// It was applied: answer again, with the number of the key that it created.
+    /// The request has already been applied. The response is repeated, with the number of the key
+    /// that the request created.
     Applied(u64),
-    /// Ignore it: it is under way, was refused, or its client has moved on.
+    /// The request is ignored because it is in progress, was rejected, or has been superseded by
+    /// the client's next call.
     Stale,
 }
 
-/// See the [module](self).
+/// The table of each client's latest write. See the [module](self).
 #[derive(Clone, Debug, Default)]
 pub(super) struct Requests {
-    /// Each client's latest call, and what to do if it comes again.
+    /// Each client's latest call, and how to handle a duplicate of it.
     latest: BTreeMap<NodeId, (Call, Admission)>,
-    /// The row that goes into the next batch.
+    /// The row to include in the next batch.
     unwritten: Option<Change>,
 }
 
 impl Requests {
-    /// A write request arrives.
+    /// Decides how to handle an incoming write request.
     pub(super) fn admit(&mut self, client: NodeId, call: Call) -> Admission {
         match self.latest.get(&client) {
             Some((latest, again)) if *latest == call => *again,
@@ -50,9 +54,10 @@ impl Requests {
         }
     }
 
-    /// The next batch applies this call.
+    /// Records that the next batch applies this call.
     pub(super) fn record(&mut self, client: NodeId, call: Call, number: u64) {
-        // A write that waited for the other leaders may have been overtaken by the client's next one.
+        // A write that waited for the other leaders may have been overtaken by the client's next
+        // write.
         if self.latest.get(&client).is_some_and(|it| it.0 > call) {
             return;
         }
@@ -70,7 +75,7 @@ impl Requests {
         self.unwritten.take()
     }
 
-    /// Reads a stored row; `client` is its key without the prefix.
+    /// Restores an entry from a stored row. `client` is the row's key without its prefix.
     pub(super) fn recover(&mut self, client: &[u8], value: &[u8]) -> Result<(), String> {
         let mut parts = Parts::new(value);
         let call = Call {

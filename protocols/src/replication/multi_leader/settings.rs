@@ -1,4 +1,5 @@
-//! The settings of a multi-leader cluster, declared once. See [`settings`](crate::settings).
+//! The settings of a multi-leader cluster, declared in one place. See
+//! [`settings`](crate::settings).
 
 use super::config::{
     AutoIncrement, Clock, Conflicts, Detection, Extensions, HandlerRuns, ReadsAt, Settings,

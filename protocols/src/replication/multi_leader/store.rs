@@ -1,4 +1,5 @@
-//! What a replica keeps on its disk: records, and the changes that its neighbours may lack.
+//! A replica's on-disk state: its records, and a log of the changes that its neighbours may be
+//! missing.
 
 mod patch;
 
@@ -30,13 +31,14 @@ use crate::storage::{
 };
 use crate::versioning::VersionVector;
 
-/// Begins the keys of changes, in which their place in the log follows. Users' keys begin with another letter.
+/// The key prefix for logged changes, which is followed by the log position. User keys have a
+/// different prefix.
 const LOG: u8 = b'l';
 
-/// Where the changes are stored that the log no longer has.
+/// The key of the version vector that records which changes have been removed from the log.
 const CUT: &[u8] = b"c";
 
-/// How many of the latest records views show.
+/// The number of recently written records that views show.
 const LATEST_MAX: usize = 4;
 
 /// The storage of a replica.
@@ -45,62 +47,64 @@ pub(super) struct Store {
     engine: Box<dyn Engine>,
     start: StartStatus,
     settings: Arc<Settings>,
-    /// Each with the position that it waits for.
+    /// The receipts waiting for a sync, each with the position that must become durable.
     receipts: Receipts<(Lsn, Receipt)>,
     written: Lsn,
-    /// What `written` was at the last blocking [`sync`](Self::sync).
+    /// The value of `written` at the last blocking [`sync`](Self::sync).
     synced: Option<Lsn>,
-    /// Keys whose records may not be durable yet, and the position of each record's write.
+    /// The keys whose records may not be durable yet, with the position of each record's write.
     unsynced: BTreeMap<Bytes, Lsn>,
     pub(super) requests: Requests,
-    /// Changes in the order in which they were applied, and the place of the first.
+    /// The changes in the order in which they were applied. `first` is the log position of the
+    /// first entry.
     log: Vector<Sent>,
     first: u64,
-    /// The changes that are applied and no longer in the log.
+    /// The changes that have been applied and are no longer in the log.
     pub(super) cut: VersionVector,
-    /// All changes that are applied.
+    /// All changes that have been applied.
     pub(super) seen: VersionVector,
-    /// The latest timestamp of them.
+    /// The latest timestamp of any applied change.
     pub(super) latest_stamp: Stamp,
     pub(super) key_count: u64,
-    /// The hashes of what clients would read of each key, all in one.
+    /// The XOR of the hashes of every key's client-visible content.
     pub(super) held: u64,
-    /// The greatest number of a key that begins with this.
+    /// The highest numeric suffix for each key prefix.
     numbers: BTreeMap<Bytes, u64>,
-    /// What was written last, newest first.
+    /// The most recently written records, newest first.
     pub(super) latest: VecDeque<Latest>,
-    /// Large texts, sets and lists.
+    /// The journals of large texts, sets and lists.
     journals: Journals<Hashed>,
 }
 
-/// A record, with the hash of what clients read there.
+/// A record, with the hash of its client-visible content.
 #[derive(Clone, Debug)]
 struct Hashed {
     record: Arc<Record>,
     hash: u64,
 }
 
-/// A record that was written a moment ago. Texts are large, and are mostly written again and again.
+/// A recently written record. It is cached because texts are large and tend to be written
+/// repeatedly.
 #[derive(Clone, Debug)]
 pub(super) struct Latest {
     pub(super) key: Bytes,
     pub(super) record: Arc<Record>,
-    /// As it is stored; `None` if only a patch was written.
+    /// The stored encoding, or `None` if only a patch was written.
     encoded: Option<Bytes>,
-    /// Of what clients read.
+    /// The hash of the record's client-visible content.
     hash: u64,
 }
 
-/// What to send once a write is durable.
+/// A message to send once a write is durable.
 #[derive(Clone, Debug)]
 pub(super) enum Receipt {
-    /// To a client.
+    /// A response to a client.
     Answer(NodeId, Message),
-    /// To the first leader: edits of this text.
+    /// A submission of edits to this key's text, to be sent to the first leader.
     Submit(Bytes, Arc<ClientMessage>),
-    /// To everybody: the edits of this text that have a place in the order, up to this one.
+    /// The ordered edits of this key's text, up to the given revision, to be sent to all replicas.
     Order(Bytes, Revision),
-    /// Nobody waits.
+    /// No message needs to be sent.
     None,
 }
 
@@ -185,7 +189,7 @@ impl Store {
         Ok(rows)
     }
 
-    /// The record in a row, with the patches that were written after it.
+    /// Returns the record in a row, with any later patches applied.
     fn current(&self, key: &[u8], row: &Row) -> Result<Arc<Record>, Halt> {
         match self.journals.get(key) {
             Some(current) => Ok(Arc::clone(&current.record)),
@@ -193,7 +197,7 @@ impl Store {
         }
     }
 
-    /// Remembers the number at the end of a key.
+    /// Records the key's numeric suffix, if it has one.
     fn index(&mut self, key: &Bytes) {
         let slash = key.iter().rposition(|byte| *byte == b'/');
         let number = slash.and_then(|at| str::from_utf8(&key[at + 1..]).ok()?.parse::<u64>().ok());
@@ -203,18 +207,18 @@ impl Store {
         }
     }
 
-    /// The greatest number that a key under this one has.
+    /// Returns the highest numeric suffix of any key under `prefix`.
     pub(super) fn greatest_number(&self, prefix: &Bytes) -> u64 {
         self.numbers.get(prefix).copied().unwrap_or_default()
     }
 
-    /// The record of a key, if there is one.
+    /// Returns the record of a key, if there is one.
     pub(super) fn get(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<Option<Record>, Halt> {
         let found = self.find(disk, key)?;
         Ok(found.map(|it| Record::clone(&it.record)))
     }
 
-    /// The record of a key, and the hash of what clients read there.
+    /// Returns the record of a key and the hash of its client-visible content.
     fn find(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<Option<Hashed>, Halt> {
         if let Some(current) = self.journals.get(key) {
             return Ok(Some(current.clone()));
@@ -231,7 +235,7 @@ impl Store {
         Ok(Some(self.hashed(key, record)))
     }
 
-    /// Applies a change, and returns the conflict that it meets.
+    /// Applies a change, and returns the resulting conflict, if any.
     pub(super) fn apply(
         &mut self,
         disk: &mut dyn Disk,
@@ -257,7 +261,7 @@ impl Store {
         Ok(conflict)
     }
 
-    /// Changes the text of a key, which is no change for others yet.
+    /// Modifies a key's text locally, without creating a change to replicate yet.
     pub(super) fn change_text(
         &mut self,
         disk: &mut dyn Disk,
@@ -270,7 +274,7 @@ impl Store {
         Ok(self.write(disk, rows)?)
     }
 
-    /// Writes rows as one batch, together with the request that they apply.
+    /// Writes rows in one batch, together with a record of the request that produced them.
     pub(super) fn write(
         &mut self,
         disk: &mut dyn Disk,
@@ -288,7 +292,7 @@ impl Store {
         Ok(())
     }
 
-    /// Waits until everything written so far is durable.
+    /// Blocks until everything written so far is durable.
     pub(super) fn sync(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         if self.synced != Some(self.written) {
             self.engine.sync(disk)?;
@@ -297,7 +301,7 @@ impl Store {
         Ok(())
     }
 
-    /// Whether the record of this key would survive a crash as it is.
+    /// Returns whether the key's current record would survive a crash.
     pub(super) fn is_durable(&self, key: &Bytes) -> bool {
         !self.unsynced.contains_key(key)
     }
@@ -314,8 +318,8 @@ impl Store {
         content.map_or(0, |it| xxh3_64_with_seed(&it, xxh3_64(key)))
     }
 
-    /// The record of a key, which has one from now on, and the hash of what clients read there. The caller must
-    /// [`replace`](Self::replace) it.
+    /// Returns the record of a key, creating it if necessary, and the hash of its client-visible
+    /// content. The caller must then [`replace`](Self::replace) the record.
     fn get_or_add(&mut self, disk: &mut dyn Disk, key: &Bytes) -> Result<(Record, u64), Halt> {
         if let Some(current) = self.journals.get_mut(key) {
             // Copy on write: the record is copied only if a fork or a message still shares it.
@@ -331,8 +335,8 @@ impl Store {
         Ok((Record::default(), 0))
     }
 
-    /// A key has another record from now on, where the hash was `before`. `patch` is the difference, if it is small. Returns what is to
-    /// be written.
+    /// Replaces a key's record, and returns the rows to write. `before` is the hash of the old
+    /// record, and `patch` is the difference between the two records if it is small.
     fn replace(
         &mut self,
         key: &Bytes,
@@ -364,7 +368,7 @@ impl Store {
         rows
     }
 
-    /// Removes the oldest changes, many at a time.
+    /// Removes the oldest changes from the log, in batches.
     fn shorten_log(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let most = self.settings.log_max as usize;
         if self.log.len() <= most + most / 8 + 8 {
@@ -375,7 +379,7 @@ impl Store {
         self.write(disk, rows.into())
     }
 
-    /// Keeps only these changes in the log. Returns what is to be written.
+    /// Truncates the log to the `kept` changes, and returns the rows to write.
     fn forget(&mut self, kept: Vector<Sent>) -> [storage::Change; 2] {
         let dropped = std::mem::replace(&mut self.log, kept);
         let dots = dropped.iter().map(|it| it.change.dot);
@@ -394,8 +398,9 @@ impl Store {
         ]
     }
 
-    /// Merges a copy of another replica's records, which has applied `seen`. The changes behind them are not known here, so neighbours
-    /// that lack them will need a copy too. Returns the conflicts.
+    /// Merges a copy of another replica's records, which reflect the changes in `seen`, and returns
+    /// the conflicts. The copy does not include the changes themselves, so neighbours that are
+    /// missing them will also need a copy.
     pub(super) fn merge(
         &mut self,
         disk: &mut dyn Disk,
@@ -404,7 +409,8 @@ impl Store {
         here: Surroundings,
     ) -> Result<Vec<(Bytes, Conflict)>, Halt> {
         let mut conflicts = Vec::new();
-        // One batch: a crash that left half of a copy would show effects without their causes.
+        // Write the copy as one batch, because a crash that left only part of it would expose
+        // effects without their causes.
         let mut rows = Vec::new();
         for (key, other) in records {
             let (mut record, before) = self.get_or_add(disk, key)?;
@@ -421,7 +427,7 @@ impl Store {
         Ok(conflicts)
     }
 
-    /// All records, by key.
+    /// Returns all records, in key order.
     pub(super) fn records(
         &mut self,
         disk: &mut dyn Disk,
@@ -435,7 +441,8 @@ impl Store {
         Ok(records)
     }
 
-    /// The place behind the changes that are in `seen` without a gap, from this place on.
+    /// Starting at log position `place`, skips the changes that are in `seen` and returns the next
+    /// position.
     pub(super) fn place_after(&self, place: u64, seen: &VersionVector) -> u64 {
         let from = place.max(self.first);
         let behind = self.changes_from(from);
@@ -443,19 +450,20 @@ impl Store {
         from + known.count() as u64
     }
 
-    /// The changes in the log from this place on.
+    /// Returns the changes in the log from position `place` onwards.
     pub(super) fn changes_from(&self, place: u64) -> impl Iterator<Item = &Sent> {
         let skipped = place.saturating_sub(self.first) as usize;
-        // Skipping with an iterator would visit every change before them.
+        // Index directly, because skipping with an iterator would visit every earlier change.
         (skipped..self.log.len()).map(|index| &self.log[index])
     }
 
-    /// The latest changes, newest first.
+    /// Returns the logged changes, newest first.
     pub(super) fn latest_changes(&self) -> impl Iterator<Item = &Sent> {
         self.log.iter().rev()
     }
 
-    /// Sends a receipt once everything written so far is durable. Returns it if it can be sent now.
+    /// Holds a receipt until everything written so far is durable. Returns the receipt if it can be
+    /// sent immediately.
     pub(super) fn when_durable(
         &mut self,
         disk: &mut dyn Disk,
@@ -469,7 +477,7 @@ impl Store {
         Ok(Some(receipt))
     }
 
-    /// A sync is done. Returns the receipts that can be sent now.
+    /// Handles a completed sync, and returns the receipts that can now be sent.
     pub(super) fn on_synced(
         &mut self,
         disk: &mut dyn Disk,
@@ -482,7 +490,7 @@ impl Store {
         Ok(due.into_iter().map(|(_, receipt)| receipt).collect())
     }
 
-    /// Whether receipts wait for a sync.
+    /// Returns whether any receipts are waiting for a sync.
     pub(super) fn is_busy(&self) -> bool {
         !self.receipts.is_empty()
     }
@@ -498,7 +506,7 @@ impl Store {
         self.engine.milestones()
     }
 
-    /// What clients would read of each key.
+    /// Returns the client-visible content of each key.
     pub(super) fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {
         let records = self.records(disk).ok()?;
         let content = |(key, record): (Bytes, Arc<Record>)| {

@@ -1,8 +1,9 @@
-//! Texts that several people edit at the same time, with the sequences of [`crdt`](crate::crdt::sequence) or the versions of
-//! [`merge`](crate::merge).
+//! Collaborative text editing, using the sequences in [`crdt`](crate::crdt::sequence) or the
+//! versions in [`merge`](crate::merge).
 //!
-//! A client writes the whole text, as a web form does, and sends the one along that it has seen before. So its leader can tell what was typed,
-//! also if others have typed meanwhile. Who writes a text that it has never seen replaces it.
+//! A client writes the whole text, as a web form does, and includes the text that it last saw. Its
+//! leader can then determine what was typed, even if other users have edited the text in the
+//! meantime. If the client has not seen the text, its write replaces the whole text.
 
 mod versions;
 mod window;
@@ -23,22 +24,25 @@ use crate::merge::VersionGraph;
 use crate::ot::{Component, Side, TextOperation};
 use crate::versioning::{ActorId, VersionVector};
 
-/// How concurrent edits of a text are merged.
+/// The method used to merge concurrent edits to a text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Texts {
-    /// Character by character, in Fugue order: what two people type at one place stays apart.
+    /// Edits are merged character by character in Fugue order, so texts that two users type at the
+    /// same position are not interleaved.
     #[default]
     Fugue,
-    /// Character by character, in the order of a replicated growable array.
+    /// Edits are merged character by character, using the ordering of a replicated growable array
+    /// (RGA).
     Rga,
-    /// By comparing both versions with the last one that their authors had in common, as Git does.
+    /// Both versions are compared with their latest common ancestor, as in Git.
     ThreeWay,
-    /// By the first leader, which puts all edits in order and moves each by those before it (`transform.rs`), as Google Docs does.
+    /// The first leader orders all edits and transforms each against the earlier ones
+    /// (`transform.rs`), as in Google Docs.
     Transform,
 }
 
 impl Texts {
-    /// All of them by the names that files use.
+    /// All variants, with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("fugue", Self::Fugue),
         ("rga", Self::Rga),
@@ -47,7 +51,7 @@ impl Texts {
     ];
 }
 
-/// A text, with what is needed to merge edits into it.
+/// A text, with the metadata needed to merge edits into it.
 #[derive(Clone, Debug)]
 pub(super) enum Text {
     Sequence(Document),
@@ -55,7 +59,7 @@ pub(super) enum Text {
     Shared(Shared),
 }
 
-/// Its encoding tells whether two are equal.
+/// Two texts are equal if their encodings are equal.
 impl PartialEq for Text {
     fn eq(&self, other: &Self) -> bool {
         self.encode() == other.encode()
@@ -84,7 +88,8 @@ impl Text {
         }
     }
 
-    /// Makes the text what a user has written, and returns the edits for others.
+    /// Replaces the text with the one that a user wrote, and returns the encoded edits to send to
+    /// other replicas.
     pub(super) fn write(&mut self, actor: ActorId, text: &str) -> Bytes {
         let mut edits = Vec::new();
         match self {
@@ -109,7 +114,8 @@ impl Text {
         edits.into()
     }
 
-    /// Applies edits that another leader has returned from [`write`](Self::write). The error says what is wrong with them.
+    /// Applies the edits that [`write`](Self::write) returned on another leader. Returns a
+    /// description of the problem if they are invalid.
     pub(super) fn apply(&mut self, edits: &[u8]) -> Result<(), String> {
         let mut parts = Parts::new(edits);
         match self {
@@ -126,7 +132,7 @@ impl Text {
         Ok(())
     }
 
-    /// Merges the text of another replica.
+    /// Merges in another replica's text.
     pub(super) fn merge(&mut self, other: &Self) -> Result<(), String> {
         match (self, other) {
             (Self::Sequence(own), Self::Sequence(other)) => {
@@ -136,7 +142,7 @@ impl Text {
                 for version in other.versions_after(own.known()) {
                     own.insert(version);
                 }
-                // The graph remembers the result for readers.
+                // Merge now so that the graph caches the result for readers.
                 own.merged();
                 Ok(())
             }
@@ -179,7 +185,7 @@ impl Text {
         out.into()
     }
 
-    /// The reverse; the error says what is wrong.
+    /// Decodes a text, or returns a description of why the encoding is invalid.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
         let mut parts = Parts::new(bytes);
         match parts.number()? {
@@ -198,7 +204,8 @@ impl Text {
     }
 }
 
-/// What a client has seen of a text after an operation. It is the context of its next one.
+/// Returns the causal context for a client's next operation, which is the text as the client saw it
+/// after this operation.
 pub(super) fn seen_after(operation: &Request, read: Option<&Bytes>) -> CausalContext {
     let text = match operation {
         Request::Get { .. } => read,
@@ -206,12 +213,13 @@ pub(super) fn seen_after(operation: &Request, read: Option<&Bytes>) -> CausalCon
         Request::Delete { .. } => None,
         _ => return CausalContext::default(),
     };
-    // The first byte tells an empty text from none.
+    // The leading byte distinguishes an empty text from an absent context.
     let text = text.map_or(&b""[..], |it| it);
     CausalContext([b"=", text].concat().into())
 }
 
-/// What becomes of a text if a user makes `written` of the one that it has `seen`.
+/// Applies a user's edit, which changed `seen` into `written`, to the `current` text and returns
+/// the result.
 pub(super) fn intended(current: &str, seen: &CausalContext, written: &str) -> String {
     let seen = seen.0.get(1..).and_then(|it| str::from_utf8(it).ok());
     let Some(seen) = seen.filter(|it| *it != current) else {
@@ -229,7 +237,7 @@ pub(super) fn intended(current: &str, seen: &CausalContext, written: &str) -> St
     [&current[..start], &passage, &current[end..]].concat()
 }
 
-/// Applies the edit from `seen` to `written` to the current text.
+/// Applies the edit that changed `seen` into `written` to the current text.
 fn transformed(current: &str, seen: &str, written: &str) -> String {
     let (seen, mut text) = (Rope::from_str(seen), Rope::from_str(current));
     let meanwhile = TextOperation::difference(&seen, &text);
@@ -239,7 +247,8 @@ fn transformed(current: &str, seen: &str, written: &str) -> String {
     text.to_string()
 }
 
-/// The edits of an operation: where, how many characters are deleted there, and what is inserted. Each place is that after the edits before.
+/// Converts an operation to a list of edits, each with a position, the number of characters to
+/// delete, and the text to insert. Each position refers to the text after the preceding edits.
 fn replacements(operation: &TextOperation) -> Vec<(usize, usize, String)> {
     let mut edits: Vec<(usize, usize, String)> = Vec::new();
     let mut position = 0;

@@ -1,4 +1,4 @@
-//! Who sends changes to whom.
+//! Replication topologies, which determine where each replica sends its changes.
 //!
 //! ```text
 //!   all-to-all        ring              star              tree
@@ -9,7 +9,8 @@
 //!    3 ◄──► 4                                            4
 //! ```
 //!
-//! In a ring or a star, one failed leader cuts others off. All-to-all survives that, but changes can overtake each other on their ways.
+//! In a ring or a star, a single failed leader can cut other leaders off. All-to-all replication
+//! tolerates such a failure, but changes that take different routes can overtake each other.
 
 use std::collections::BTreeSet;
 
@@ -19,24 +20,24 @@ use seedbed_sim::{NodeId, Span};
 
 use super::config::Settings;
 
-/// How leaders are connected.
+/// The pattern of links between leaders.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Shape {
-    /// Each leader sends its changes to every other one.
+    /// Each leader sends its changes to every other leader.
     #[default]
     AllToAll,
-    /// Each leader sends changes to the next one, and the last one to the first.
+    /// Each leader sends changes to the next leader, and the last sends them to the first.
     Ring,
-    /// The first leader is connected to every other one.
+    /// The first leader is connected to every other leader.
     Star,
-    /// The first leader is the root, and every leader has two below it.
+    /// The leaders form a binary tree, with the first leader as its root.
     Tree,
-    /// As [`Settings::links`] say.
+    /// The links are listed in [`Settings::links`].
     Links,
 }
 
 impl Shape {
-    /// All of them by the names that files use.
+    /// All variants, with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("all-to-all", Self::AllToAll),
         ("ring", Self::Ring),
@@ -46,23 +47,26 @@ impl Shape {
     ];
 }
 
-/// A link between two leaders that is added or removed.
+/// The scheduled addition or removal of a link between two leaders.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Rewiring {
-    /// When, by the clocks of both.
+    /// The time of the change, according to each leader's own clock.
     pub at: Span,
-    /// The leaders.
+    /// The two leaders that the link connects.
     pub between: (NodeId, NodeId),
-    /// Whether it is added.
+    /// Whether the link is added rather than removed.
     pub is_added: bool,
 }
 
-/// The links of a cluster over time. Changes flow along the edges of the graph, whose nodes are the replicas in their order.
+/// The links of a cluster over time. The links form a graph whose nodes are the replicas, in order.
+/// Changes flow along the edges.
 #[derive(Clone, Debug)]
 pub struct Topology {
-    /// Since when each graph holds, the first one since the beginning.
+    /// The successive graphs, each with the time at which it takes effect. The first applies from
+    /// the start.
     stages: Vec<(Span, Links)>,
-    /// How long a leader may be silent before the others continue without it; `None`: they never do.
+    /// How long a leader may be unresponsive before the others continue without it, or `None` if
+    /// leaders are never evicted.
     pub(super) evict_after: Option<Span>,
 }
 
@@ -76,7 +80,7 @@ fn node(index: NodeIndex) -> NodeId {
     NodeId(index.index() as u32)
 }
 
-/// Adds a link in both directions, or removes it.
+/// Adds or removes a link in both directions.
 fn set_link(links: &mut Links, (a, b): (NodeId, NodeId), exists: bool) {
     for (from, to) in [(index(a), index(b)), (index(b), index(a))] {
         if exists {
@@ -87,7 +91,7 @@ fn set_link(links: &mut Links, (a, b): (NodeId, NodeId), exists: bool) {
     }
 }
 
-/// The links at the beginning.
+/// Returns the initial links.
 fn first_links(settings: &Settings) -> Links {
     let mut links = Links::new();
     for _ in &settings.follows {
@@ -129,7 +133,7 @@ fn first_links(settings: &Settings) -> Links {
 }
 
 impl Topology {
-    /// The links that settings describe.
+    /// Builds the topology that the settings describe.
     pub fn new(settings: &Settings) -> Self {
         let mut stages = vec![(Span::ZERO, first_links(settings))];
         let mut rewire: Vec<&Rewiring> = settings.rewire.iter().collect();
@@ -145,13 +149,13 @@ impl Topology {
         }
     }
 
-    /// The links at a time.
+    /// Returns the links in effect at `time`.
     fn at(&self, time: Span) -> &Links {
         let count = self.stages.partition_point(|(since, _)| *since <= time);
         &self.stages[count.max(1) - 1].1
     }
 
-    /// The next time after this one at which links change.
+    /// Returns the first time after `time` at which the links change.
     pub(super) fn next_change(&self, time: Span) -> Option<Span> {
         let mut changes = self.stages.iter().map(|(since, _)| *since);
         changes.find(|since| *since > time)
@@ -162,17 +166,17 @@ impl Topology {
         neighbours.map(node).collect()
     }
 
-    /// The replicas to which a replica sends changes.
+    /// Returns the replicas to which `sender` sends changes at `time`.
     pub fn receivers(&self, sender: NodeId, time: Span) -> BTreeSet<NodeId> {
         self.neighbours(sender, time, Direction::Outgoing)
     }
 
-    /// The replicas that send changes to a replica.
+    /// Returns the replicas that send changes to `receiver` at `time`.
     pub fn senders(&self, receiver: NodeId, time: Span) -> BTreeSet<NodeId> {
         self.neighbours(receiver, time, Direction::Incoming)
     }
 
-    /// Whether a replica sends changes to another.
+    /// Returns whether `sender` sends changes to `receiver` at `time`.
     pub(super) fn has_link(&self, sender: NodeId, receiver: NodeId, time: Span) -> bool {
         self.at(time).contains_edge(index(sender), index(receiver))
     }

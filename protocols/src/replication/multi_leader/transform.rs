@@ -1,23 +1,30 @@
-//! Texts whose edits the first leader puts in order, by [operational transformation](crate::ot).
+//! Texts whose edits are ordered by the first leader and merged by [operational
+//! transformation](crate::ot).
 //!
 //! ```text
-//!   user ──text──► leader 2 ◄─ sees it at once         first leader
-//!                     ├── submit: insert "!" at 4 ──────────► │ moves it by what others have typed
+//!   user ──text──► leader 2 ◄─ visible at once         first leader
+//!                     ├── submit: insert "!" at 4 ──────────► │ transforms it against others' edits
 //!                     │◄──── change: insert "!" at 9 ─────────┤ ──► leader 3, followers
 //! ```
 //!
-//! A leader answers its users as soon as their edits are on its disk, and shows them. What the first leader makes of them is a [change](super::Change)
-//! of its own. So it reaches everybody in order, whatever is lost on the way, and is the same for all. Submissions go to the first leader
-//! directly, whatever the topology, and are repeated until their change arrives.
+//! A leader acknowledges its users' edits, and makes them visible, as soon as they are on its disk.
+//! The first leader transforms each edit and publishes the result as its own
+//! [change](super::Change). Every replica therefore receives the same edits in the same order, even
+//! if messages are lost. Submissions go directly to the first leader, regardless of the topology,
+//! and are resent until the corresponding change arrives.
 //!
-//! While the first leader is down, users go on typing and see nothing of each other. Sequences (`texts = "fugue"`) need no such leader.
+//! While the first leader is down, users can keep typing but do not see each other's edits.
+//! Sequences (`texts = "fugue"`) do not depend on a single leader.
 //!
 //! # Crashes
 //!
-//! - A leader submits edits when they are durable: otherwise it could use a number twice.
-//! - The first leader makes a change of an edit when its place in the order is durable: otherwise two edits could get one place.
-//! - A first leader that starts with an empty disk puts nothing in order until it has everything that its neighbours have. What they don't
-//!   have is lost, and then leaders that knew of it keep a text of their own.
+//! - A leader submits edits only once they are durable. Otherwise, it could reuse a sequence
+//!   number.
+//! - The first leader publishes an edit as a change only once its position in the order is durable.
+//!   Otherwise, two edits could get the same position.
+//! - A first leader that starts with an empty disk orders no edits until it has caught up with its
+//!   neighbours. Edits that the neighbours do not have are lost, and any leader that had seen those
+//!   edits keeps a divergent text.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -39,35 +46,38 @@ use crate::ot::{
 };
 use crate::versioning::{ActorId, Dot, VersionVector};
 
-/// So many of the latest edits of a text are kept for submissions that did not know of them. Older submissions come again.
+/// The number of recent edits that are kept for each text, so that submissions based on an earlier
+/// revision can be transformed against them. Submissions based on an even older revision have to be
+/// resent.
 const HISTORY_MAX: usize = 1_000;
 
-/// The text of a replica, with the edits of its users that have no place in the order yet.
+/// A replica's text, including its users' edits that have not been ordered yet.
 #[derive(Clone, Debug)]
 pub(super) struct Shared {
     client: Client,
-    /// The latest edit of each author that is in the confirmed text.
+    /// For each author, the latest edit that is included in the confirmed text.
     applied: VersionVector,
-    /// At the first leader: edits that have a place in the order, and are no changes yet.
+    /// The edits that have been ordered but not yet published as changes. Only the first leader has
+    /// any.
     ordered: Vec<CommittedOperation>,
 }
 
 impl Shared {
     pub(super) fn new() -> Self {
         Self {
-            // It takes the identity of its leader with the first edit.
+            // This placeholder is replaced by the leader's actor identifier on the first edit.
             client: Client::new(ActorId(0)),
             applied: VersionVector::default(),
             ordered: Vec::new(),
         }
     }
 
-    /// What the users of this replica see.
+    /// Returns the text that this replica's users see.
     pub(super) fn content(&self) -> Bytes {
         self.client.text().to_string().into()
     }
 
-    /// Makes the text what a user has written, and returns the edit.
+    /// Replaces the text with the one that a user wrote, and returns the edit.
     pub(super) fn write(&mut self, actor: ActorId, text: &str) -> TextOperation {
         let difference = TextOperation::difference(self.client.text(), &text.into());
         let edited = self.edit(actor, difference.clone());
@@ -75,19 +85,20 @@ impl Shared {
         difference
     }
 
-    /// Applies a user's edit. The error says why it does not fit the text.
+    /// Applies a user's edit, or returns a description of why the edit cannot be applied to the
+    /// text.
     pub(super) fn edit(&mut self, actor: ActorId, edit: TextOperation) -> Result<(), String> {
         self.client.identify(actor);
         self.client.edit(edit).map_err(|error| error.to_string())?;
         Ok(())
     }
 
-    /// Remembers an edit that the first leader has ordered, until it becomes a change.
+    /// Stores an edit that the first leader has ordered, until it is published as a change.
     pub(super) fn push_ordered(&mut self, edit: CommittedOperation) {
         self.ordered.push(edit);
     }
 
-    /// The edits that wait for the first leader, and their number.
+    /// Returns the submission that is waiting for the first leader, with its ID.
     pub(super) fn submission(&self) -> Option<(Dot, ClientMessage)> {
         match self.client.pending() {
             ClientMessage::Fetch { .. } => None,
@@ -95,7 +106,7 @@ impl Shared {
         }
     }
 
-    /// Applies an edit in its place. The error says what is wrong with its bytes.
+    /// Applies an ordered edit. Returns a description of the problem if its encoding is invalid.
     pub(super) fn apply(&mut self, edit: &[u8]) -> Result<(), String> {
         let committed = CommittedOperation::decode(edit).map_err(|error| error.to_string())?;
         let CommittedOperation {
@@ -104,7 +115,7 @@ impl Shared {
             operation,
         } = &committed;
         let fits = operation.len_needed() <= self.client.confirmed().len_chars();
-        // After a crash the first leader sends the latest ones twice.
+        // After a crash, the first leader resends its latest edits, so duplicates must be ignored.
         if *revision == self.client.revision().next() && fits {
             self.ordered.retain(|it| it.revision > *revision);
             self.applied.set(id.actor, id.counter);
@@ -114,8 +125,9 @@ impl Shared {
         Ok(())
     }
 
-    /// What an edit in its place means for this replica. After a copy of another replica's text, the own edits are put into that by a guess.
-    /// The first leader may know better, and then the text that it has made counts.
+    /// Converts an ordered edit to a server message for this replica. After adopting a copy of
+    /// another replica's text, a replica can only estimate where its own pending edits belong. If
+    /// the first leader placed them differently, the first leader's text takes precedence.
     fn in_its_place(&self, committed: CommittedOperation) -> ServerMessage {
         let CommittedOperation {
             revision,
@@ -141,7 +153,7 @@ impl Shared {
         }
     }
 
-    /// Takes over the order of another replica, if that knows more of it.
+    /// Adopts another replica's confirmed text, if that replica has seen more of the ordered edits.
     pub(super) fn merge(&mut self, other: &Self) {
         let (after, revision) = (self.client.revision(), other.client.revision());
         if revision > after {
@@ -155,7 +167,7 @@ impl Shared {
         }
     }
 
-    /// The server of a text that goes on where its changes end.
+    /// Creates a server for this text, which resumes after the last ordered edit.
     fn server(&self) -> Server {
         let (text, revision) = (self.client.confirmed().clone(), self.client.revision());
         let mut server = Server::resume(text, revision, self.applied.clone(), HISTORY_MAX);
@@ -198,19 +210,21 @@ pub(super) fn encoded(committed: &CommittedOperation) -> Bytes {
     bytes.into()
 }
 
-/// What a replica remembers of the texts that are being edited.
+/// A replica's in-memory state for the texts that are being edited.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Editing {
-    /// By key: the submission that waits for its place, and whether it has waited for a whole report.
+    /// For each key, the submission that is waiting to be ordered, and whether it has waited for a
+    /// full report interval.
     pub(super) waiting: BTreeMap<Bytes, (Dot, bool)>,
-    /// At the first leader: the servers of texts that others have edited.
+    /// The servers for the texts that other leaders have edited. Only the first leader has any.
     servers: BTreeMap<Bytes, Server>,
-    /// At a first leader that has started with an empty disk: neighbours that may know more than it.
+    /// The neighbours that may be ahead of this replica, if it is the first leader and started with
+    /// an empty disk.
     unheard: BTreeSet<NodeId>,
 }
 
 impl Settings {
-    /// Whether the first leader puts the edits of texts in order.
+    /// Returns whether text edits are ordered by the first leader.
     pub(super) fn transforms_texts(&self) -> bool {
         self.conflicts == Conflicts::Edits && self.texts == Texts::Transform
     }
@@ -222,7 +236,7 @@ impl Replica {
         first.expect("a cluster has a leader")
     }
 
-    /// Goes on with the texts that were being edited before a restart.
+    /// Resumes work on the texts that were being edited before a restart.
     pub(super) fn resume_texts(&mut self, cx: &mut Cx<'_>) -> Handled {
         if !self.config.settings.transforms_texts() {
             return Ok(());
@@ -240,14 +254,14 @@ impl Replica {
         Ok(())
     }
 
-    /// A neighbour has said what it has.
+    /// Handles a neighbour's report of the changes that it has applied.
     pub(super) fn hear(&mut self, neighbour: NodeId, seen: &VersionVector) {
         if self.store.seen.dominates(seen) {
             self.editing.unheard.remove(&neighbour);
         }
     }
 
-    /// A user has written a text. The answer is sent when it is durable.
+    /// Handles a user's write of a text. The response is sent once the write is durable.
     pub(super) fn edit_text(
         &mut self,
         (asked, answer): (&Asked, Message),
@@ -265,7 +279,7 @@ impl Replica {
         self.submit(key, cx)
     }
 
-    /// Submits the edits of a text, if any wait that were not submitted yet.
+    /// Submits a text's pending edits, unless they have already been submitted.
     pub(super) fn submit(&mut self, key: &Bytes, cx: &mut Cx<'_>) -> Handled {
         let record = self.store.get(cx.disk(), key)?.unwrap_or_default();
         let submission = match record.text() {
@@ -289,7 +303,8 @@ impl Replica {
         }
     }
 
-    /// Submits again what has waited for long, since it or its change may be lost.
+    /// Resends overdue submissions, since either the submission or the resulting change may have
+    /// been lost.
     pub(super) fn submit_again(&mut self, cx: &mut Cx<'_>) -> Handled {
         let mut overdue = Vec::new();
         for (key, (_, has_waited)) in &mut self.editing.waiting {
@@ -318,7 +333,7 @@ impl Replica {
         Ok(())
     }
 
-    /// The first leader gives an edit its place.
+    /// Handles a submission at the first leader by assigning the edit its position in the order.
     pub(super) fn on_submission(
         &mut self,
         key: &Bytes,
@@ -338,8 +353,9 @@ impl Replica {
         };
         let server = self.editing.servers.entry(key.clone());
         let server = server.or_insert_with(|| shared.server());
-        // What is refused, or has a place already, needs no answer: the changes that its author lacks are on their way, and then it
-        // comes again.
+        // A submission that is rejected or has already been ordered needs no response. The changes
+        // that the author is missing are in transit, and the author will resubmit, if necessary,
+        // once they arrive.
         let Ok(reply) = server.receive(submission) else {
             return Ok(());
         };
@@ -358,7 +374,8 @@ impl Replica {
         }
     }
 
-    /// Makes changes of the edits whose places in the order are durable, up to this one.
+    /// Publishes the ordered edits up to revision `last` as changes. Their positions in the order
+    /// must be durable.
     pub(super) fn order(&mut self, key: &Bytes, last: Revision, cx: &mut Cx<'_>) -> Handled {
         let record = self.store.get(cx.disk(), key)?.unwrap_or_default();
         let Some(Text::Shared(shared)) = record.text() else {

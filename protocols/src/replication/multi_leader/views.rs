@@ -1,4 +1,5 @@
-//! What views show of a multi-leader replica: its status, its latest records and its latest conflicts.
+//! The information that views show for a multi-leader replica: its status, latest records and
+//! latest conflicts.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, NodeId};
@@ -67,7 +68,9 @@ impl Inspect for Replica {
     }
 
     fn rest(&self) -> Rest {
-        // What waits in the buffer is applied at its leader, which holds more then; or the leader has lost it, and it waits for ever.
+        // Buffered changes do not count as pending work. If the originating leader still has the
+        // change, its contents differ from this replica's anyway. If that leader has lost the
+        // change, the change stays buffered forever.
         if self.claims.open_count() > 0 {
             return Rest::Busy("asks other leaders");
         }
@@ -127,7 +130,7 @@ impl Inspect for Replica {
     }
 }
 
-/// What a client would read of a record.
+/// Returns a human-readable description of a record's client-visible content.
 fn in_words(record: &Record, content: Option<Content>) -> String {
     let quoted = |bytes: &Bytes| format!("{:?}", String::from_utf8_lossy(bytes));
     let list = |all: &[Bytes]| all.iter().map(quoted).collect::<Vec<_>>().join(", ");

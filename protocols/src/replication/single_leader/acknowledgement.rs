@@ -1,26 +1,31 @@
-//! When the leader acknowledges a write: whom it waits for, how far they must have got, what readers see meanwhile, and what
-//! happens when nobody answers.
+//! Acknowledgement policies. A policy specifies which followers the leader waits for, how far they
+//! must have processed a write, what readers see in the meantime, and what happens if no follower
+//! responds.
 //!
-//! An acknowledgement is a promise, and each mode promises something else:
+//! An acknowledgement is a guarantee to the client, and each mode guarantees something different:
 //!
 //! ```text
-//!                     the leader's disk burns       latency of a write        no follower answers
-//!   nobody            what was not shipped is lost  the leader's sync         nothing changes
-//!   any 1 of 2        nothing, if the one is kept   + the quicker follower    writes wait, or fall back
-//!   first 1 of f1 f2  nothing, if f1 is kept        + f1, while it is heard   + f2, then as above
-//!   a majority        nothing, if any majority     + the quickest half       writes wait
-//!                     elects the next leader         of the followers
-//!   all               nothing                       + the slowest             writes wait
+//!   waits for       lost with the leader's disk    latency of a write          if no follower responds
+//!   nobody          writes not yet shipped         the leader's sync           nothing changes
+//!   any 1 of 2      nothing, if that one survives  + the faster follower       writes wait, or fall back
+//!   first 1 of      nothing, if f1 survives        + f1, while it responds     + f2, then as above
+//!     f1 f2
+//!   a majority      nothing, if any majority       + the fastest half          writes wait
+//!                   elects the next leader           of the followers
+//!   all             nothing                        + the slowest follower      writes wait
 //! ```
 //!
-//! *Any* is a quorum: the quickest count, whoever they are. *First* has an order: the first of the list that are connected
-//! count, and whoever promotes one of these has what was acknowledged; but the write takes as long as they do. (PostgreSQL's
-//! `synchronous_standby_names`: `ANY k (…)` and `FIRST k (…)`.)
+//! *Any* is a quorum, in which the fastest followers count. *First* is a priority list, in which
+//! the first connected followers count. Promoting one of those followers preserves every
+//! acknowledged write, but each write has to wait for those particular followers. These modes
+//! correspond to `ANY k (…)` and `FIRST k (…)` in PostgreSQL's `synchronous_standby_names`.
 //!
-//! # Whom a new leader waits for
+//! # Standbys of a new leader
 //!
-//! The list names followers of the replica that leads first. Where a replica of the list comes to lead, there is one standby fewer on
-//! it, and often none. So all others take its place there: they count as well as those that are left, in their order behind them.
+//! The standby list names followers of the initial leader. If a listed replica becomes the leader,
+//! the list is left with one standby fewer, and often with none at all. All unlisted replicas
+//! therefore take the new leader's place on the list. They count in the same way as the remaining
+//! standbys, and are ranked after those standbys, in order.
 //!
 //! ```text
 //!   any 1 of n1, of the replicas n0 n1 n2      n0 leads: waits for n1
@@ -28,11 +33,12 @@
 //!                                              n2 leads: waits for n1
 //! ```
 //!
-//! Failover tools do the same by hand: Patroni writes another `synchronous_standby_names` when the leader or its standby changes,
-//! and pg_auto_failover lets every candidate confirm. With a list that nobody changes PostgreSQL's new primary waits for itself,
-//! that is, for ever.
+//! Failover tools make the same adjustment explicitly. Patroni rewrites `synchronous_standby_names`
+//! when the leader or its standby changes, and pg_auto_failover lets every candidate confirm
+//! writes. If the list is never updated, a new PostgreSQL primary waits for itself, and so waits
+//! forever.
 //!
-//! # How far: the level
+//! # Confirmation levels
 //!
 //! ```text
 //!   leader      follower   its memory   its file   its disk   its engine
@@ -40,33 +46,39 @@
 //!     │◄─ received ────────────┘            │           │          │     lost if the follower's process crashes
 //!     │◄─ written ──────────────────────────┘           │          │     lost if the follower's machine crashes
 //!     │◄─ append-ok (durable) ──────────────────────────┘          │     kept
-//!     │◄─ applied ─────────────────────────────────────────────────┘     and whoever reads there sees it
+//!     │◄─ applied ─────────────────────────────────────────────────┘     kept, and visible to readers there
 //! ```
 //!
-//! (PostgreSQL's `synchronous_commit`: `remote_write`, `on` and `remote_apply`; MySQL's semi-synchronous replicas confirm
-//! what is in their relay log.) What is acknowledged at a level is only as safe as that level: two crashes at once lose
-//! what was received and written.
+//! These levels are comparable to `remote_write`, `on` and `remote_apply` in PostgreSQL's
+//! `synchronous_commit`. MySQL's semi-synchronous replicas confirm entries that are in their relay
+//! log. An acknowledged write is only as safe as its confirmation level, so two simultaneous
+//! crashes can lose a write that was only received or written.
 //!
-//! Where the leader may change, followers apply only what is committed: the next leader may take back the rest. There, *applied* takes
-//! two rounds. A write is committed when enough followers have it durable, they are told at once, and its client is answered when
-//! enough of them have applied it. (PostgreSQL's standbys apply what they are sent, and have to be
-//! [rewound](super::election) where another than theirs was promoted.)
+//! If the leader can change, followers apply only committed entries, because the next leader may
+//! roll back the others. The *applied* level then takes two round trips. A write is committed once
+//! it is durable on enough followers. The leader notifies them immediately, and responds to the
+//! client once enough of them have applied the write. (PostgreSQL's standbys apply everything that
+//! they receive, and have to be [rewound](super::election) if a different standby is promoted.)
 //!
-//! # What readers see meanwhile: the commit point
+//! # Visibility to readers: the commit point
 //!
-//! *Before commit* (MySQL's `AFTER_SYNC`, the default): the leader applies a write when it has been confirmed; until then no
-//! session sees it. *After commit* (`AFTER_COMMIT`): it is applied at once, and only the answer waits; another session may
-//! read, and act upon, what a failover then takes away.
+//! If the leader waits *before commit* (MySQL's `AFTER_SYNC`, the default), it applies a write only
+//! once the write is confirmed, and no session sees it earlier. If it waits *after commit*
+//! (`AFTER_COMMIT`), it applies the write immediately and delays only the response. Another session
+//! may then read and act on a write that a failover later discards.
 //!
-//! Followers apply what they have either way, so that one may show what the leader has not acknowledged yet. A leader that
-//! restarts applies all of its log: it can't know which of it had been confirmed.
+//! In both modes, followers apply the entries that they have, so a follower may expose a write that
+//! the leader has not acknowledged yet. A leader that restarts applies its entire log, because it
+//! cannot know which entries had been confirmed.
 //!
-//! # When nobody answers
+//! # When no follower responds
 //!
-//! Without a fall-back writes wait, and their clients give up; at most [`UNACKNOWLEDGED_MAX`] entries, then writes are
-//! refused (PostgreSQL waits). With one, the leader goes on alone when the oldest write has waited for so long (MySQL:
-//! `rpl_semi_sync_master_timeout`, 10 s): it acknowledges everything, notes it, and nobody need notice. It waits again once
-//! enough followers have caught up: what they have not confirmed is younger than half of its patience.
+//! Without a fallback, writes wait, as they do in PostgreSQL, and their clients time out. Once
+//! [`UNACKNOWLEDGED_MAX`] entries are waiting, further writes are rejected. With a fallback, the
+//! leader continues alone once the oldest write has waited for the configured timeout (MySQL's
+//! `rpl_semi_sync_master_timeout`, 10 s). The leader then acknowledges every write. It records a
+//! note, but the fallback can easily go unnoticed. The leader resumes waiting once enough followers
+//! have caught up, meaning that their unconfirmed entries are less than half the timeout old.
 
 use std::sync::Arc;
 
@@ -74,84 +86,92 @@ use seedbed_sim::{NodeId, Span};
 
 use crate::replication::log::LogIndex;
 
-/// Entries that may wait for followers' confirmations; writes beyond are refused as overloaded.
+/// The maximum number of entries that may await confirmation from followers. Further writes are
+/// rejected as overloaded.
 pub const UNACKNOWLEDGED_MAX: u64 = 4096;
 
-/// When the leader acknowledges a write that is durable on its own disk. See the [module](self).
+/// The policy for acknowledging a write once it is durable on the leader's disk. See the
+/// [module](self).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Acknowledgement {
-    /// Whom it waits for.
+    /// The followers that the leader waits for.
     pub wait: Wait,
-    /// How far they must have got.
+    /// The stage that a write must reach on those followers.
     pub level: Level,
-    /// What readers at the leader see meanwhile.
+    /// The point at which a write becomes visible to readers at the leader.
     pub commit: CommitPoint,
-    /// After how long without enough confirmations it goes on alone; `None`: never.
+    /// The time that the leader waits for enough confirmations before continuing alone, or `None`
+    /// to wait indefinitely.
     pub fall_back_after: Option<Span>,
 }
 
-/// Whose confirmations a leader waits for.
+/// The followers whose confirmations a leader waits for.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum Wait {
-    /// Nobody's: asynchronous replication.
+    /// No followers, which makes replication asynchronous.
     #[default]
     Nobody,
-    /// Those of the first so many of the list that are connected, at least one.
+    /// The first `n` connected followers in the list, where `n` is at least one.
     First(usize, Arc<[NodeId]>),
-    /// Those of any so many of the list, at least one.
+    /// Any `n` followers in the list, where `n` is at least one.
     Any(usize, Arc<[NodeId]>),
-    /// Those of so many that they are a majority together with the leader: what an election can't lose.
+    /// Enough followers to form a majority with the leader, so that an election cannot lose the
+    /// write.
     Majority,
-    /// Every follower's.
+    /// Every follower.
     All,
 }
 
-/// How far a follower must have got to confirm an entry. Each level has those before it.
+/// The stage that an entry must reach on a follower before the follower confirms it. Each level
+/// implies the previous ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Level {
-    /// It is in the memory of the follower.
+    /// The entry is in the follower's memory.
     Received,
-    /// It is in its log file.
+    /// The entry has been written to the follower's log file.
     Written,
-    /// It is durable there.
+    /// The entry is durable in the follower's log file.
     #[default]
     Durable,
-    /// It is applied, and readers see it.
+    /// The entry has been applied and is visible to readers.
     Applied,
 }
 
-/// When the leader applies a write, and so lets readers see it.
+/// The point at which the leader applies a write, making it visible to readers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum CommitPoint {
-    /// When it is confirmed.
+    /// The write is applied once followers have confirmed it.
     #[default]
     WhenConfirmed,
-    /// As soon as it is durable at the leader.
+    /// The write is applied as soon as it is durable at the leader.
     AtOnce,
 }
 
-/// What counts of a follower.
+/// A follower's confirmed position and connection status.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct Confirmed {
     pub(super) node: NodeId,
-    /// It has confirmed everything up to here.
+    /// The position up to which the follower has confirmed every entry.
     pub(super) to: LogIndex,
-    /// It was heard of lately.
+    /// Whether the leader has received a message from the follower recently.
     pub(super) is_connected: bool,
 }
 
-/// Who has what a leader has acknowledged.
+/// The replicas that hold a leader's acknowledged writes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Holders {
-    /// These may have it, and nobody else is sure to.
+    /// The replicas that may hold the writes. No other replica is guaranteed to hold them.
     pub(super) group: Vec<NodeId>,
-    /// So many of them do, the leader with them. Whoever has heard of more than the rest has heard of one that does.
+    /// The number of replicas in `group` that hold the writes, including the leader. Any subset of
+    /// `group` with more than `group.len() - count` members includes at least one of these
+    /// replicas.
     pub(super) count: usize,
 }
 
 impl Acknowledgement {
-    /// The same for a replica that leads in the place of the first of these, of whose followers the list tells. If it is on the
-    /// list itself, everybody else is in its place.
+    /// Adapts this policy for `leader`, which has replaced the initial leader (the first entry in
+    /// `replicas`). The standby list names followers of the initial leader. If `leader` is on the
+    /// list, all unlisted replicas take its place.
     pub(super) fn led_by(&self, leader: NodeId, replicas: &[NodeId]) -> Self {
         let led = |of: &Arc<[NodeId]>| -> Arc<[NodeId]> {
             if !of.contains(&leader) {
@@ -173,8 +193,9 @@ impl Acknowledgement {
         }
     }
 
-    /// Who has whatever this leader has acknowledged, of these replicas, the first of which leads first. Where that may be the
-    /// leader alone, there is nobody to look for, and anybody will do.
+    /// Returns the replicas that hold every write acknowledged by `leader`. The first of `replicas`
+    /// is the initial leader. If the leader may be the only holder, there is no particular replica
+    /// to look for, so any replica qualifies.
     pub(super) fn holders(&self, leader: NodeId, replicas: &[NodeId]) -> Holders {
         let all = replicas.len();
         let led = self.led_by(leader, replicas);
@@ -193,7 +214,7 @@ impl Acknowledgement {
 }
 
 impl Level {
-    /// All levels with their names, in order.
+    /// All levels in ascending order, with their names.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("received", Self::Received),
         ("written", Self::Written),
@@ -203,7 +224,7 @@ impl Level {
 }
 
 impl CommitPoint {
-    /// Both, with their names.
+    /// Both commit points, with their names.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("when-confirmed", Self::WhenConfirmed),
         ("at-once", Self::AtOnce),
@@ -211,7 +232,8 @@ impl CommitPoint {
 }
 
 impl Wait {
-    /// Up to where enough followers have confirmed; everything where nobody is waited for.
+    /// Returns the highest position that enough followers have confirmed, or `durable` if the
+    /// leader does not wait for any followers.
     pub(super) fn confirmed(
         &self,
         followers: impl Iterator<Item = Confirmed> + Clone,
@@ -317,7 +339,8 @@ mod tests {
         );
     }
 
-    /// Whom a replica waits for, where n0 leads first and waits for these of four replicas.
+    /// Returns the followers that `leader` waits for in a four-replica cluster whose initial
+    /// leader, n0, waits for the followers listed in `of`.
     fn waits_for(leader: u32, of: &[u32]) -> Vec<u32> {
         let waits = Acknowledgement {
             wait: Wait::Any(1, nodes(of)),

@@ -1,5 +1,6 @@
-//! What a replica does that an [arbiter](super::arbiter) tells to lead, or to lead no more. All else it does as a member of a
-//! group that [elects](super::election) its leader: it is the same epochs, joins and rewinds.
+//! The logic that a replica follows when an [arbiter](super::arbiter) appoints or deposes it. In
+//! all other respects, the replica behaves like a member of a group that [elects](super::election)
+//! its leader, with the same epochs, joins and rewinds.
 
 use seedbed_sim::NodeId;
 
@@ -11,8 +12,9 @@ use super::{Cx, Handled};
 use crate::replication::log::Epoch;
 
 impl Replica {
-    /// A replica that led when it crashed says that it does so no more: it would be taken for dead otherwise. It does not go on
-    /// in its old epoch, since followers join a leader once in an epoch.
+    /// Notifies the arbiter that this replica is no longer the leader, if the replica was leading
+    /// when it crashed. Otherwise, the arbiter would declare the replica dead. The replica cannot
+    /// resume its old epoch, because followers join a leader only once per epoch.
     pub(super) fn resign(&mut self, cx: &mut Cx<'_>) {
         let Some(arbiter) = self.core.config.arbiter() else {
             return;
@@ -25,7 +27,7 @@ impl Replica {
         }
     }
 
-    /// The arbiter says who leads, or that nobody does.
+    /// Handles a message in which the arbiter appoints or deposes a leader.
     pub(super) fn on_arbiter_message(
         &mut self,
         arbiter: NodeId,
@@ -39,7 +41,8 @@ impl Replica {
         }
     }
 
-    /// The arbiter begins an epoch, and asks how this log ends. From here on nobody of an earlier epoch adds to it.
+    /// Handles the arbiter's announcement of a new epoch by reporting the end of this replica's
+    /// log. From then on, the replica accepts no entries from earlier epochs.
     fn on_depose(&mut self, arbiter: NodeId, epoch: Epoch, cx: &mut Cx<'_>) -> Handled {
         self.on_outdated(epoch, cx)?;
         let known = self.core.config.epoch;
@@ -47,7 +50,8 @@ impl Replica {
             cx.send(arbiter, Message::Outdated { epoch: known });
             return Ok(());
         }
-        // Who has led in this epoch before it crashed is not asked again, but an old question may come late.
+        // A replica that led in this epoch before crashing is not queried again, but a delayed
+        // query may still arrive.
         let member = self.member.as_mut().expect("only members are asked");
         let has_led = member.reign().voted_for().is_some();
         if let Role::Unled(unled) = &mut self.role {
@@ -63,10 +67,11 @@ impl Replica {
         Ok(())
     }
 
-    /// The arbiter tells this replica to lead.
+    /// Handles this replica's appointment as leader.
     fn on_appoint(&mut self, epoch: Epoch, cx: &mut Cx<'_>) -> Handled {
-        // Another epoch has begun since; or it leads already; or it has restarted since it said how its log ends, and what was
-        // not durable of that is gone.
+        // Ignore the appointment if a newer epoch has begun or this replica already leads. Also
+        // ignore it if the replica has restarted since reporting its log end, because entries that
+        // were not durable are gone.
         let is_candidate = matches!(&self.role, Role::Unled(it) if it.is_candidate);
         if epoch != self.core.config.epoch || !is_candidate {
             return Ok(());

@@ -1,9 +1,9 @@
-//! Failover by an arbiter: somebody outside the replicas watches the leader, takes it for dead when it is silent for too long,
-//! and says who leads from then on.
+//! Failover by an arbiter, a separate node that monitors the leader, declares it dead after a long
+//! silence, and appoints its successor.
 //!
-//! Most production systems do it like this: Orchestrator for MySQL, Patroni and pg_auto_failover for PostgreSQL, Redis
-//! Sentinel, the configuration master of Azure's storage. Two replicas are enough, where an [election](super::election) takes
-//! three.
+//! Most production systems work this way, including Orchestrator for MySQL, Patroni and
+//! pg_auto_failover for PostgreSQL, Redis Sentinel, and the configuration master of Azure's
+//! storage. Two replicas are enough, whereas an [election](super::election) needs three.
 //!
 //! ```text
 //!   n0 (leads, epoch 1)      n1                       n2                     arbiter
@@ -24,12 +24,13 @@
 //!     │ follows n1, and cuts off what n1 does not have                        │
 //! ```
 //!
-//! How long is too long is for a [detector](super::detector) to say.
+//! A [failure detector](super::detector) decides when a silence is too long.
 //!
-//! # Shooting the old leader
+//! # Powering off the old leader
 //!
-//! Who is silent need not be dead: it may be paused, or cut off from the arbiter and not from its clients. An arbiter can make sure of
-//! it, and have the leader's power switched ([`Arbitration::stonith`], "shoot the other node in the head"):
+//! A silent leader is not necessarily dead. It may be paused, or partitioned from the arbiter but
+//! not from its clients. To be certain, an arbiter can cut the leader's power
+//! ([`Arbitration::stonith`], "shoot the other node in the head"):
 //!
 //! ```text
 //!   n0 (leads, epoch 1)          the switch of n0          arbiter
@@ -40,54 +41,70 @@
 //!                                                             ├─ depose 2 ──► …
 //! ```
 //!
-//! **The order is the point.** What the old leader acknowledges after its successor has been asked how its log ends is lost, and what it
-//! answers after its successor has taken a write is the past. So it is off before the epoch begins; and since who leads is forgotten
-//! with the beginning of the next epoch, an arbiter that crashes between the two finds a silent leader again, and has it switched off
-//! once more, which does no harm.
+//! **The order of these steps is essential.** The old leader's writes are lost if it acknowledges
+//! them after its successor has reported the end of its log. Its reads are stale if it serves them
+//! after the successor has accepted a write. The old leader is therefore powered off before the new
+//! epoch begins. The arbiter keeps its record of the old leader until it begins that epoch. If the
+//! arbiter crashes between the two steps, it finds the leader silent again and powers it off a
+//! second time, which is harmless.
 //!
-//! It costs what it kills. A leader that was alive dies, with everything that only it had; and an arbiter that is cut off itself, or
-//! nervous, shoots one leader after the other. With [`Off`](seedbed_sim::Power::Off) each of them stays off until people come, and
-//! when less than half of the replicas are left nobody is appointed any more. With [`Cycle`](seedbed_sim::Power::Cycle) they come back
-//! as followers. Pacemaker has the same choice (`stonith-action`: `reboot`, which is its default, or `off`), and the same order:
-//! resources of a lost node are started elsewhere when its fence agent has said that it is off, and not at all while the agent says
-//! nothing.
+//! Powering off has a cost. A leader that was still alive is killed, and any data that only it held
+//! goes with it. An arbiter that is itself partitioned, or too quick to suspect a failure, kills
+//! one leader after another. With [`Off`](seedbed_sim::Power::Off), each one stays off until an
+//! operator intervenes, and no leader is appointed once fewer than half of the replicas remain.
+//! With [`Cycle`](seedbed_sim::Power::Cycle), they restart as followers. Pacemaker offers the same
+//! choice (`stonith-action` is `reboot` by default, or `off`) and uses the same order. It starts a
+//! lost node's resources elsewhere only after the fence agent has confirmed that the node is off.
 //!
 //! # Invariants
 //!
-//! 1. An epoch is durable at the arbiter before anybody hears of it, and so is who leads in it: it appoints one leader in an
-//!    epoch, whatever crashes. The file is the one in which members of elected groups keep their votes
-//!    ([`reign`](super::reign)): the arbiter is the only voter.
-//! 2. A replica that has heard of an epoch takes nothing more from an earlier one. So how its log ends, as it tells the arbiter,
-//!    is how it ends.
-//! 3. Nobody is appointed before half of the replicas have answered: with the arbiter they are more than half of all. An
-//!    arbiter that reaches fewer can't tell whether they are gone or it is cut off itself, and waits.
-//! 4. What was acknowledged stays if the leader waits for followers, never goes on without them, and the furthest is chosen.
-//!    For whatever a leader has acknowledged is held by so many; the arbiter waits until it has heard of more than the rest;
-//!    and of those who answered it takes the one whose log goes [furthest](super::candidates). With `any 1` of three followers it
-//!    waits for three of four replicas, however long that takes. Where a leader may go on alone, there is nobody to wait for.
-//! 5. Where it shoots, no two replicas lead at one time.
+//! 1. The arbiter makes each epoch and its leader durable before announcing them, so it appoints at
+//!    most one leader per epoch despite crashes. It uses the same file in which members of an
+//!    electing group store their votes ([`reign`](super::reign)), as if it were the only voter.
+//! 2. A replica that has learned of an epoch accepts no more entries from earlier epochs. The log
+//!    end that it reports to the arbiter is therefore final.
+//! 3. No leader is appointed until half of the replicas have responded, so that they form a
+//!    majority together with the arbiter. An arbiter that reaches fewer replicas waits, because it
+//!    cannot determine whether they are down or it is itself partitioned.
+//! 4. Acknowledged writes survive if the leader waits for followers, never continues without them,
+//!    and the most advanced replica is chosen. Each acknowledged write is then held by a known
+//!    number of replicas. The arbiter waits for responses from more replicas than could lack the
+//!    write, and appoints the one with the [most advanced](super::candidates) log. With `any 1` and
+//!    three followers, it waits indefinitely for three of the four replicas. If a leader may
+//!    continue alone, there is no such set of replicas to wait for.
+//! 5. If the arbiter powers off old leaders, two replicas never lead at the same time.
 //!
-//! Without shooting that is all. A leader that acknowledges alone may have acknowledged what nobody else has, and then its successor begins
-//! without it. And the old leader need not be dead: it may be paused, or cut off from the arbiter and not from its clients.
-//! Until it hears of the new epoch there are two leaders. One that waits for followers can't acknowledge anything then, since
-//! they have left it; one that does not acknowledges what will be cut off its log when it finds out.
+//! If old leaders are not powered off, there are no further guarantees. A leader that does not wait
+//! for followers may have acknowledged writes that no other replica has, and its successor then
+//! starts without them. The old leader may also still be alive: it may be paused, or partitioned
+//! from the arbiter but not from its clients. There are then two leaders until the old one learns
+//! of the new epoch. If the old leader waits for followers, it cannot acknowledge anything, because
+//! they no longer follow it. If it does not wait, it acknowledges writes that are truncated from
+//! its log once it learns of the new epoch.
 //!
-//! # What becomes of whom
+//! # Failure handling
 //!
-//! - The arbiter restarts: it watches whom it has appointed; or, if it has begun an epoch and appointed nobody, asks again.
-//! - A leader that restarts says so, and the arbiter chooses again at once. The old leader is as good as any; often its log goes
-//!   furthest, and it leads once more, in a new epoch.
-//! - An appointment is lost, or its receiver dies at once: the new leader is silent, and taken for dead in turn.
+//! - When the arbiter restarts, it resumes monitoring the leader that it appointed. If it had begun
+//!   an epoch without appointing a leader, it queries the replicas again.
+//! - A leader that restarts notifies the arbiter, which immediately chooses a leader again. The old
+//!   leader is a candidate like any other. Its log is often the most advanced, in which case it
+//!   leads again in a new epoch.
+//! - If an appointment is lost or its recipient crashes immediately, the new leader stays silent
+//!   and is declared dead in turn.
 //!
-//! # What real systems do and this does not
+//! # Differences from real systems
 //!
-//! - The arbiter is one node. While it is down nobody notices that the leader is; and if its disk is lost, an epoch may have
-//!   two leaders. Real ones are several that agree: etcd or ZooKeeper under Patroni, three or more Sentinels.
-//! - An old leader that is not switched off goes on until it hears of its successor. (Patroni's holds a lock that runs out, and
-//!   stops by itself when it can't renew it; where it might be too slow for that, a watchdog resets the machine.)
-//! - A [switch](seedbed_sim::Power) always answers. One that did not would keep the arbiter waiting: Pacemaker tries it again and
-//!   again, or another way to the same machine, and appoints nobody meanwhile.
-//! - Orchestrator asks followers, too, whether they hear the leader, before it takes it for dead.
+//! - The arbiter is a single node. While it is down, a leader failure goes unnoticed, and if its
+//!   disk is lost, an epoch may have two leaders. Real systems use several nodes that reach
+//!   agreement, such as etcd or ZooKeeper under Patroni, or three or more Sentinels.
+//! - An old leader that is not powered off continues until it learns of its successor. Patroni's
+//!   leader holds a lock that expires, and steps down when it cannot renew the lock. A watchdog
+//!   resets the machine in case the leader is too slow to do so.
+//! - A [power switch](seedbed_sim::Power) always responds. An unresponsive switch would block the
+//!   arbiter. In that case, Pacemaker keeps retrying or tries another route to the same machine,
+//!   and appoints no leader in the meantime.
+//! - Before declaring a leader dead, Orchestrator also asks the followers whether they can still
+//!   reach it.
 
 use seedbed_sim::{Halt, LocalInstant, NodeId, Span, TimerHandle};
 
@@ -106,38 +123,41 @@ use crate::replication::node_role::NodeRole;
 
 pub use super::options::{Arbitration, Choose};
 
-/// The arbiter. See the [module](self).
+/// The node that monitors the leader and appoints its successors. See the [module](self)
+/// documentation.
 #[derive(Clone, Debug)]
 pub struct Arbiter {
     config: ArbiterConfig,
-    /// The epoch, and whom it has appointed in it.
+    /// The current epoch and the leader appointed for it.
     reign: Reign,
     appointments: Appointments,
     task: Task,
     detector: Detector,
     timer: Option<TimerHandle>,
-    /// With a planted bug: a leader that is to be switched off when its successor has given a sign of life.
+    /// The old leader to power off once its successor has sent a heartbeat. Only a planted bug uses
+    /// this.
     spared: Option<NodeId>,
 }
 
-/// What an arbiter is doing.
+/// An arbiter's current activity.
 #[derive(Clone, Debug)]
 enum Task {
-    /// It watches a leader.
+    /// The arbiter is monitoring a leader.
     Watches {
         leader: NodeId,
         heard_at: LocalInstant,
     },
-    /// It has begun an epoch, and asks who can lead in it.
+    /// The arbiter has begun an epoch and is querying the replicas to choose its leader.
     Asks {
-        /// How the logs end of those that have answered.
+        /// The log ends of the replicas that have responded.
         ends: LogEnds,
-        /// Who led before, and need not be waited for. (When nobody could be chosen at first, it may have come back meanwhile, and
-        /// know more than all others.)
+        /// The previous leader, whose response is not required. If no leader can be chosen at
+        /// first, the previous leader may come back in the meantime with the most advanced log.
         before: Option<NodeId>,
-        /// Whom the leader before has handed over to: it has everything, and leads as soon as it has answered.
+        /// The successor that the previous leader chose in a handover. This replica has every
+        /// entry, so it is appointed as soon as it responds.
         heir: Option<NodeId>,
-        /// Why nobody could be chosen when it last tried.
+        /// The reason why the last attempt to choose a leader failed.
         vacancy: Option<Vacancy>,
     },
 }
@@ -203,7 +223,8 @@ impl NodeRole<Node> for Arbiter {
                     }
                 }
             }
-            // Only an arbiter that has lost its disk knows less than a replica.
+            // A replica can know a later epoch than the arbiter only if the arbiter has lost its
+            // disk.
             Message::Outdated { epoch } if epoch > known => {
                 self.reign.adopt(cx.disk(), epoch, None)?;
                 self.appointments.forgot(epoch);
@@ -215,7 +236,6 @@ impl NodeRole<Node> for Arbiter {
         Ok(())
     }
 
-    /// It is time to look.
     fn on_timer(&mut self, _: Timer, cx: &mut Cx<'_>) -> Handled {
         self.on_due(cx)
     }
@@ -244,11 +264,12 @@ impl Inspect for Arbiter {
 }
 
 impl Arbiter {
-    /// Somebody says that it leads, and how far it has acknowledged, if that is asked for.
+    /// Handles a heartbeat from a replica that claims to be the leader. The heartbeat includes the
+    /// leader's acknowledged position if the arbiter needs it.
     fn on_alive(&mut self, from: NodeId, (epoch, acknowledged): LogEnd, cx: &mut Cx<'_>) {
         let known = self.reign.epoch();
         if epoch < known {
-            // It has not heard yet that it leads no more.
+            // The sender has not yet learned that it was deposed.
             cx.send(from, Message::Outdated { epoch: known });
             return;
         }
@@ -270,7 +291,8 @@ impl Arbiter {
         }
     }
 
-    /// It is time to look how long the leader has been silent, or who has answered.
+    /// Handles the timer by checking how long the leader has been silent or which replicas have
+    /// responded.
     fn on_due(&mut self, cx: &mut Cx<'_>) -> Handled {
         self.timer = None;
         match self.task {
@@ -317,7 +339,8 @@ impl Arbiter {
         self.wake_after(self.detector.patience(), cx);
     }
 
-    /// Makes sure that a leader which was taken for dead is dead, where that is wanted. It is off when this returns.
+    /// Powers off a leader that was declared dead, if STONITH is enabled. In that case, the leader
+    /// is already off when this method returns.
     fn shoot(&mut self, leader: NodeId, cx: &mut Cx<'_>) {
         if let Some(power) = self.config.arbitration.stonith {
             cx.note(Note::Shoots { leader });
@@ -325,7 +348,7 @@ impl Arbiter {
         }
     }
 
-    /// The leader, if there was one, leads no more.
+    /// Begins a new epoch, deposing the current leader if there is one.
     fn begin_epoch(&mut self, before: Option<NodeId>, cx: &mut Cx<'_>) -> Handled {
         let epoch = self.reign.epoch().next();
         self.reign.adopt(cx.disk(), epoch, None)?;
@@ -334,7 +357,7 @@ impl Arbiter {
         Ok(())
     }
 
-    /// Asks all that have not answered, and gives them a while.
+    /// Queries all replicas that have not responded, and sets a timer to wait for them.
     fn ask(&mut self, cx: &mut Cx<'_>) {
         let Task::Asks { ends, .. } = &self.task else {
             unreachable!("it asks who can lead");
@@ -355,7 +378,7 @@ impl Arbiter {
         self.timer = Some(cx.set_timer(span, Timer::Arbiter));
     }
 
-    /// Nobody is waited for but the leader that is gone.
+    /// Chooses a leader once every replica except the previous leader has responded.
     fn choose_if_all_answered(&mut self, cx: &mut Cx<'_>) -> Handled {
         if let Task::Asks {
             ends, before, heir, ..
@@ -374,7 +397,7 @@ impl Arbiter {
         Ok(())
     }
 
-    /// Appoints a leader, if enough have answered; whether it did.
+    /// Appoints a leader if enough replicas have responded, and returns whether it did.
     fn choose(&mut self, cx: &mut Cx<'_>) -> Result<bool, Halt> {
         let Task::Asks {
             ends,
@@ -413,7 +436,7 @@ impl Arbiter {
 }
 
 impl Task {
-    /// Nobody has answered yet.
+    /// Returns the initial state for querying the replicas, with no responses yet.
     fn asks(before: Option<NodeId>) -> Self {
         Self::Asks {
             ends: LogEnds::new(),

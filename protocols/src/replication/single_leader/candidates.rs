@@ -1,23 +1,31 @@
-//! Whom an [arbiter](super::arbiter) may appoint, and what it waits for where it appoints nobody.
+//! The rules for which replica an [arbiter](super::arbiter) may appoint, and the reasons why it may
+//! have to wait.
 //!
-//! Who lacks what was acknowledged must not lead. Each leader has [others](super::acknowledgement) confirm its writes, so where these are
-//! depends on who led when. An arbiter knows whom it has appointed, and the epoch of a log's last entry says how far back it has to look:
+//! A replica that lacks acknowledged writes must not become leader. Each leader has its writes
+//! confirmed by [other replicas](super::acknowledgement), so the location of those writes depends
+//! on which replica led in each epoch. The arbiter remembers its appointments. The epoch of a log's
+//! last entry determines how many of them the arbiter must consider:
 //!
 //! ```text
-//!   epoch 1   n0 led, and waited for n1        an answer: my log ends with entry 9 of epoch 2
-//!   epoch 2   n1 led, and waited for n0 or n2  whoever has an entry of n1 has all that n0 had acknowledged, so that
-//!   epoch 3   nobody yet                       only n1's own acknowledgements count: n1, or n0 and n2, must have answered
+//!   epoch 1   n0 led, and waited for n1        a replica responds: my log ends with entry 9 of epoch 2
+//!   epoch 2   n1 led, and waited for n0 or n2  a replica with an entry from n1 has everything that n0 acknowledged, so
+//!   epoch 3   no leader yet                    only n1's acknowledgements matter: n1, or both n0 and n2, must respond
 //! ```
 //!
-//! Of those who answered the one whose log goes furthest, by epoch, then by place, has all of it then.
+//! Once enough replicas have responded, the respondent with the most advanced log has every
+//! acknowledged write. Logs are compared by epoch and then by index.
 //!
-//! # Who is not appointed
+//! # Ineligible replicas
 //!
-//! - A replica that [must not lead](super::Settings::never_lead): a copy in another region, say. Where it may be the only one that has an
-//!   acknowledged write, nobody is appointed, until others have answered. (MongoDB's members with priority 0, Patroni's tag
-//!   `nofailover`. Some tools let the next leader fetch what it lacks from such a replica first; here it can't.)
-//! - One that is [further behind](super::known_positions) than [may be](super::Arbitration::lag_max). Then people have to decide how much
-//!   may be lost, and nothing is until they have, or the old leader is back.
+//! - A replica that [must not lead](super::Settings::never_lead), such as a copy in another region.
+//!   If it may be the only respondent with an acknowledged write, no leader is appointed until
+//!   other replicas respond. Compare MongoDB's members with priority 0 and Patroni's `nofailover`
+//!   tag. Some tools let the next leader first fetch its missing entries from such a replica, but
+//!   this implementation does not.
+//! - A replica that is [further behind](super::known_positions) than
+//!   [allowed](super::Arbitration::lag_max). An operator must then decide how much data loss is
+//!   acceptable. Nothing is lost while the arbiter waits for that decision or for the old leader to
+//!   return.
 
 use std::collections::BTreeMap;
 use std::fmt::Display;
@@ -30,55 +38,58 @@ use super::known_positions::KnownPositions;
 use super::options::Choose;
 use crate::replication::log::{Epoch, LogIndex};
 
-/// So many appointments are remembered, the latest. Before them anybody may have led.
+/// The number of recent appointments that the arbiter remembers. For older epochs, it must assume
+/// that any replica may have been the leader.
 const APPOINTMENTS_MAX: usize = 64;
 
-/// How a log ends: epoch and place of the last entry. Of two logs the one with the greater end goes further.
+/// The epoch and index of a log's last entry. A greater value means a more advanced log.
 pub(super) type LogEnd = (Epoch, LogIndex);
 
-/// How the logs of replicas end.
+/// The end of each replica's log.
 pub(super) type LogEnds = BTreeMap<NodeId, LogEnd>;
 
-/// Whom an arbiter has appointed.
+/// The history of the leaders that an arbiter has appointed.
 #[derive(Clone, Debug)]
 pub(super) struct Appointments {
-    /// Before this epoch it does not know: it has restarted since.
+    /// The earliest epoch in the history. Earlier appointments have been forgotten, for example in
+    /// a restart.
     known_from: Epoch,
     leaders: BTreeMap<Epoch, NodeId>,
-    /// How far they had acknowledged.
+    /// The positions up to which the leaders had acknowledged writes.
     pub(super) positions: KnownPositions,
 }
 
-/// Why nobody is appointed.
+/// The reason why no leader can be appointed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Vacancy {
-    /// So few replicas have answered that the arbiter may be cut off itself.
+    /// Too few replicas have responded, so the arbiter may itself be partitioned.
     MayBeCutOff {
         answered: usize,
         replicas: usize,
         wanted: usize,
     },
-    /// A write may be acknowledged that nobody has who answered.
+    /// An acknowledged write may be missing from all replicas that have responded.
     MayLackWrites {
         answered: usize,
-        /// Who may have it.
+        /// The replicas that may have the write.
         holders: Vec<NodeId>,
-        /// Whether that is every replica.
+        /// Whether `holders` includes every replica.
         is_everybody: bool,
         wanted: usize,
-        /// `any 1`
+        /// The acknowledgement mode, such as `any 1`.
         mode: String,
     },
-    /// All who have answered must not lead.
+    /// None of the replicas that have responded is allowed to lead.
     NobodyMayLead { answered: usize },
-    /// One that must not lead may have an acknowledged write that the one who could lead lacks.
+    /// A replica that must not lead may have an acknowledged write that the candidate lacks.
     MustNotLead { furthest: NodeId, candidate: NodeId },
-    /// Who could lead is too far behind.
+    /// The candidate is too far behind.
     TooFarBehind { candidate: NodeId, lag_max: Span },
 }
 
 impl Appointments {
-    /// Of an arbiter that starts in this epoch, in which it has appointed this leader, or nobody.
+    /// Creates the history of an arbiter that starts in `epoch`, for which it may already have
+    /// appointed `leader`.
     pub(super) fn boot(epoch: Epoch, leader: Option<NodeId>) -> Self {
         Self {
             known_from: epoch,
@@ -87,14 +98,14 @@ impl Appointments {
         }
     }
 
-    /// It has heard that there was this epoch, and did not know.
+    /// Resets the history after the arbiter learns of an epoch that it had no record of.
     pub(super) fn forgot(&mut self, epoch: Epoch) {
         self.known_from = epoch.next();
         self.leaders.clear();
         self.positions = KnownPositions::boot(true);
     }
 
-    /// It appoints a leader.
+    /// Records the appointment of a leader.
     pub(super) fn add(&mut self, epoch: Epoch, leader: NodeId) {
         self.leaders.insert(epoch, leader);
         if self.leaders.len() > APPOINTMENTS_MAX
@@ -104,7 +115,8 @@ impl Appointments {
         }
     }
 
-    /// Who may have acknowledged something that the latest entry of a log does not vouch for.
+    /// Returns the leaders that may have acknowledged writes that are missing from a log whose last
+    /// entry is from the epoch `latest`.
     fn since(&self, latest: Epoch, replicas: &[NodeId]) -> Vec<NodeId> {
         if latest < self.known_from && latest > Epoch::default() {
             return replicas.to_vec();
@@ -116,7 +128,7 @@ impl Appointments {
         }
     }
 
-    /// Who is to lead, of those who have answered.
+    /// Chooses the next leader from the replicas that have responded.
     pub(super) fn candidate(
         &self,
         config: &ArbiterConfig,
@@ -143,7 +155,8 @@ impl Appointments {
                 let all = may_lead.clone().filter(|it| holders.contains(it));
                 all.clone().find(is_near).or_else(|| all.clone().next())
             }
-            // Of several that go as far, the last of all in the reverse order is the first.
+            // `max_by_key` returns the last maximum, so iterating in reverse breaks ties in favour
+            // of the first replica.
             Choose::Furthest => may_lead.clone().rev().max_by_key(|it| ends[it]),
         };
         let Some(candidate) = candidate.or_else(|| may_lead.next()) else {
@@ -168,7 +181,8 @@ impl Appointments {
         }
     }
 
-    /// Whether a replica is not further behind than it may be. Where all have answered, whoever goes furthest has all there is.
+    /// Returns whether a replica is within the allowed lag. If all replicas have responded, the
+    /// most advanced one always qualifies, because it has all the data that has survived.
     fn is_near(&self, config: &ArbiterConfig, ends: &LogEnds, replica: NodeId) -> bool {
         let end = ends[&replica];
         let is_everybody_here = ends.len() == config.replicas.len();
@@ -177,8 +191,9 @@ impl Appointments {
         has_all || config.arbitration.lag_max.is_none_or(is_within)
     }
 
-    /// How far an acknowledged write may stand in the logs at the most: so many must have it. Those who have not answered may have
-    /// anything.
+    /// Returns the highest log position at which a write may have been acknowledged, given the
+    /// number of replicas that must hold an acknowledged write. Replicas that have not responded
+    /// are assumed to hold every entry.
     fn acknowledged(&self, config: &ArbiterConfig, ends: &LogEnds) -> LogEnd {
         let furthest = ends.values().copied().max().unwrap_or_default();
         let at_most = |leader: NodeId| {
@@ -186,7 +201,8 @@ impl Appointments {
                 .settings
                 .acknowledgement
                 .holders(leader, &config.replicas);
-            // Where the leader may have it alone, nobody is looked for; and where all have it, anybody does.
+            // If only the leader is guaranteed to hold a write, the arbiter does not look for a
+            // replica that has it. If every replica holds the write, any candidate will do.
             if count == config.replicas.len() {
                 return LogEnd::default();
             }
@@ -207,13 +223,14 @@ impl Appointments {
     }
 }
 
-/// The latest epoch that any of the logs has an entry of.
+/// Returns the latest epoch for which any of the logs has an entry.
 fn latest(ends: &LogEnds) -> Epoch {
     let epochs = ends.values().map(|(epoch, _)| *epoch);
     epochs.max().unwrap_or_default()
 }
 
-/// Who may have what a leader has acknowledged, if so many of them have answered that one of these does.
+/// Returns the replicas that may hold a leader's acknowledged writes. Returns an error unless
+/// enough of them have responded to guarantee that at least one respondent holds those writes.
 fn all_are_heard(
     acknowledgement: &Acknowledgement,
     leader: NodeId,
@@ -241,7 +258,8 @@ fn all_are_heard(
 }
 
 impl Vacancy {
-    /// Whether it is not for want of answers.
+    /// Returns whether an operator must intervene, because something other than missing responses
+    /// prevents a leader from being appointed.
     pub(super) fn needs_people(&self) -> bool {
         match self {
             Self::MayBeCutOff { .. } | Self::MayLackWrites { .. } => false,
@@ -251,7 +269,7 @@ impl Vacancy {
         }
     }
 
-    /// What is waited for, in words, with nodes called as `name` says.
+    /// Describes what the arbiter is waiting for, using `name` to name the nodes.
     pub(super) fn sentence<N: Display>(&self, name: impl Fn(NodeId) -> N) -> String {
         match self {
             Self::MayBeCutOff {

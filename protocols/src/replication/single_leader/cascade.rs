@@ -1,22 +1,27 @@
-//! Cascading followers: one ships its log on, and others follow it instead of the leader.
+//! Cascading replication, in which some followers receive the log from another follower instead of
+//! directly from the leader.
 //!
 //! ```text
-//!   leader ──────────► follower-1 ──┬───► follower-2        the leader ships once, over the long way;
-//!       another continent           └───► follower-3        the others are behind by two ways instead of one
+//!   leader ──────────► follower-1 ──┬───► follower-2        the leader ships only once over the long link;
+//!       another continent           └───► follower-3        the others lag by two hops instead of one
 //! ```
 //!
-//! A follower ships on only what is durable in its own log. So its followers' logs are prefixes of its own, as that is one of
-//! the leader's, and nobody has what the leader lacks. It keeps its log for them as a leader does ([`retention`](super::retention)),
-//! and makes copies for them.
+//! A follower relays only entries that are durable in its own log. Each downstream log is therefore
+//! a prefix of the relaying follower's log, which is in turn a prefix of the leader's, so no
+//! replica has an entry that the leader lacks. Like a leader, a relaying follower retains its log
+//! for its downstream followers ([`retention`](super::retention)) and makes state copies for them.
 //!
-//! When the one that it follows is silent, a follower waits for ever, or leaves for the leader after a while
-//! ([`Upstream::leave_after`]). It goes back when it hears of the other again, and that is as far as itself.
+//! If a follower's upstream is silent, the follower either waits indefinitely or switches to the
+//! leader after a timeout ([`Upstream::leave_after`]). It switches back once the upstream is
+//! reachable again and has caught up with the follower.
 //!
-//! The leader waits for no confirmation of those that follow others: what they have says nothing about what their upstream has
-//! made durable elsewhere. (PostgreSQL: cascading replication is asynchronous.)
+//! The leader does not wait for confirmations from cascading followers, because their progress says
+//! nothing about what their upstream has made durable elsewhere. Cascading replication is also
+//! asynchronous in PostgreSQL.
 //!
-//! What real systems do and this does not: choose whom to follow by themselves, as the nearest that is far enough (MongoDB's
-//! chained replication); cascade in groups that elect their leader (here all members follow it).
+//! Unlike in some real systems, followers do not choose their own upstream (MongoDB's chained
+//! replication picks the nearest sufficiently advanced member). Groups that elect their leader do
+//! not support cascading, so all their members follow the leader directly.
 
 use seedbed_sim::{LocalInstant, NodeId};
 
@@ -32,7 +37,7 @@ use super::{Cx, Handled};
 
 pub use super::options::{Cascade, Upstream};
 
-/// What a follower keeps for those that follow it.
+/// The state that a follower keeps for its own followers.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Relay {
     followers: Vec<FollowerProgress>,
@@ -41,7 +46,8 @@ pub(super) struct Relay {
 }
 
 impl Relay {
-    /// Takes it that they have everything, as a leader does that boots.
+    /// Creates the relay state at boot. Like a leader at boot, the relay assumes that its followers
+    /// are up to date.
     pub(super) fn boot(core: &Core, cx: &mut Cx<'_>) -> Self {
         let nodes = &core.config.cascade.followers;
         let (durable, now) = (core.log.durable(), cx.clock());
@@ -57,7 +63,8 @@ impl Relay {
         relay
     }
 
-    /// What a follower says to whom it follows. (It may be further than this replica, if it has followed the leader for a while.)
+    /// Handles a message from a downstream follower. That follower may be ahead of this replica if
+    /// it has been following the leader directly.
     pub(super) fn on_message(
         &mut self,
         core: &mut Core,
@@ -98,7 +105,7 @@ impl Relay {
         Ok(())
     }
 
-    /// More of the log is durable: it is shipped on.
+    /// Ships newly durable entries to the downstream followers.
     pub(super) fn on_durable(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         let end = core.log.durable();
         for follower in &mut self.followers {
@@ -107,7 +114,8 @@ impl Relay {
         Ok(())
     }
 
-    /// A copy has taken the place of all that this replica had: what it was copying itself is no more, and its log begins later.
+    /// Resets the relay after a state copy has replaced this replica's data. Outgoing copies are
+    /// abandoned, and the log now starts at a later position.
     pub(super) fn on_copy_taken(&mut self, core: &Core, cx: &mut Cx<'_>) {
         self.copies = Copies::default();
         self.slots.are_cut(core.log.before().index, cx);
@@ -126,17 +134,18 @@ impl Relay {
     }
 }
 
-/// Whom a follower follows, where that may be another than it was told to.
+/// The state used to monitor the upstream of a follower that is allowed to switch to the leader.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Watch {
-    /// Whom it was told to follow.
+    /// The configured upstream.
     upstream: NodeId,
-    /// When it last heard of whom it follows.
+    /// The time of the last message from the current upstream.
     heard_at: LocalInstant,
 }
 
 impl Watch {
-    /// Where the follower may leave: begins to look how long its upstream is silent.
+    /// Starts monitoring the upstream for silence, or returns `None` if the follower is not allowed
+    /// to switch.
     pub(super) fn boot(core: &Core, upstream: NodeId, cx: &mut Cx<'_>) -> Option<Self> {
         let (_, patience) = core.config.cascade.leaves_for?;
         cx.set_timer(patience, Timer::Upstream);
@@ -148,8 +157,9 @@ impl Watch {
 }
 
 impl Follower {
-    /// Whether it takes what this node ships: what it hears of another is late, unless that is the one that it was told to follow, and
-    /// left.
+    /// Returns whether this follower accepts a message from `from`. Messages from nodes other than
+    /// the current upstream are stale, unless they come from the configured upstream that the
+    /// follower previously switched away from.
     pub(super) fn hears(
         &mut self,
         core: &Core,
@@ -173,7 +183,8 @@ impl Follower {
         false
     }
 
-    /// It is time to look how long its upstream has been silent.
+    /// Checks how long the upstream has been silent, and switches to the leader if the timeout has
+    /// passed.
     pub(super) fn on_upstream_due(&mut self, core: &Core, cx: &mut Cx<'_>) {
         let (Some(watch), Some((leader, patience))) = (self.watch, core.config.cascade.leaves_for)
         else {
@@ -185,7 +196,7 @@ impl Follower {
         cx.set_timer(patience, Timer::Upstream);
     }
 
-    /// Follows another from here on, and says how far it is.
+    /// Switches to the upstream `to`, and reports this follower's position to it.
     fn turn_to(&mut self, core: &Core, to: NodeId, cx: &mut Cx<'_>) {
         if to != self.leader() {
             cx.note(Note::TurnedTo { upstream: to });
@@ -198,8 +209,8 @@ impl Follower {
     }
 }
 
-/// A follower of another that has come to the leader, since its own upstream is silent, is no concern of the leader any more once it says
-/// nothing.
+/// Forgets guest followers that have gone silent. A guest is a cascading follower that switched to
+/// the leader because its own upstream was silent.
 pub(super) fn dismiss_guests(
     core: &Core,
     followers: &mut Vec<FollowerProgress>,

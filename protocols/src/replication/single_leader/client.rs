@@ -1,4 +1,5 @@
-//! A client: one user's way to the store. It chooses whom to ask, waits, and gives up.
+//! The client through which one user accesses the store. It routes requests, waits for responses
+//! and handles timeouts.
 
 use std::sync::Arc;
 
@@ -18,36 +19,37 @@ use crate::replication::log::{Call, LogIndex, NUMBER_BYTES_MAX, Proposal};
 use crate::replication::node_role::NodeRole;
 use crate::storage::Change;
 
-/// A client. Its writes go in turn, and its reads do not wait.
+/// A client of a single-leader cluster. It sends writes one at a time, but does not queue reads.
 #[derive(Clone, Debug)]
 pub struct Client {
     pub(super) config: ClientConfig,
-    /// What it knows of each group of replicas, in their order.
+    /// The client's view of each group of replicas, in group order.
     groups: Vec<Reader>,
-    /// How far it has seen their logs.
+    /// The latest position that the client has seen in each group's log.
     pub(super) seen: Tokens,
-    /// The calls: those that replicas have to answer, and those that are with the store of tokens.
+    /// The unfinished calls, including those that are waiting for the token store.
     pub(super) calls: Calls<Delivery>,
 }
 
 pub(super) type OpenCall = calls::OpenCall<Delivery>;
 
-/// Where a call goes, and how.
+/// The routing and retry state of a call.
 #[derive(Clone, Debug)]
 pub(super) struct Delivery {
-    /// Which group of replicas has the key.
+    /// The index of the replica group that stores the key.
     group: usize,
-    /// The replica that it went to last.
+    /// The replica that the call was last sent to.
     to: NodeId,
-    /// The message, while it may have to be sent.
+    /// The call's message, kept for as long as it may need to be sent.
     message: Option<Message>,
-    /// For how long a replica is at it: the client waits for so much longer.
+    /// The time that a replica needs to serve the call. The client extends its wait by this amount.
     takes: Span,
-    /// It was sent more than once.
+    /// Whether the call has been sent more than once.
     is_repeated: bool,
-    /// It is with the store of tokens.
+    /// The call's exchange with the token store, if one is in progress.
     pub(super) sharing: Option<Box<Sharing>>,
-    /// Nobody knows how far the user's other devices have seen, so that only the leader has surely as much.
+    /// Whether the call must go to the leader. If the client does not know which log positions the
+    /// user's other devices have seen, only the leader is certain to be sufficiently up to date.
     pub(super) needs_leader: bool,
 }
 
@@ -103,7 +105,8 @@ impl NodeRole<Node> for Client {
         };
         let reply = match outcome {
             Outcome::Ok(reply) => self.learn(&open, reply, cx),
-            // Another copy of it may still be on its way, and may be taken.
+            // Another copy of the write may still be in flight and be accepted, so the outcome is
+            // unknown.
             Outcome::Fail(reason) if open.is_write && open.details.is_repeated => {
                 self.end(open, Outcome::Info(reason), cx);
                 return Ok(());
@@ -175,11 +178,11 @@ impl Inspect for Client {
 }
 
 impl Client {
-    /// Refuses what the store would not take.
+    /// Rejects operations that the store would not accept.
     fn check(&self, operation: &Operation) -> Result<(), Reason> {
         let mut size = StoredSize::of(operation);
         match operation {
-            // It holds keys, and no tables.
+            // This store holds keys, not tables.
             Operation::Execute { .. } => return Err(Reason::Refused),
             Operation::Create { .. } => size.key_bytes += NUMBER_BYTES_MAX,
             _ => {}
@@ -192,9 +195,10 @@ impl Client {
         self.calls.check(operation, size)
     }
 
-    /// A call's turn has come.
+    /// Starts a call that is ready to be sent.
     fn begin(&mut self, open: OpenCall, cx: &mut Cx<'_>) {
-        // Who names a replica wants to know what that one has.
+        // A user who names a replica wants that replica's current data, so such reads bypass the
+        // token store.
         match self.config.token_store {
             Some(store) if !open.is_write && open.at.is_none() => {
                 self.share(store, open, None, cx);
@@ -218,8 +222,9 @@ impl Client {
         self.calls.opens(open);
     }
 
-    /// Adds how far the client has seen, to reads that must not be answered with less, and to what is written where readers
-    /// want to know.
+    /// Attaches the client's tokens (the log positions that it has seen) to a message. Tokens are
+    /// added to reads that must not return older data, and also to written values if readers track
+    /// dependencies.
     fn with_tokens(&self, message: Message, open: &OpenCall) -> Message {
         match (message, self.config.routing.patience()) {
             (Message::Read { call, key, .. }, Some(patience)) if open.at.is_none() => {
@@ -259,7 +264,7 @@ impl Client {
         })
     }
 
-    /// How long to wait for an answer before a call is sent once more.
+    /// Returns how long to wait for a response before retrying a call.
     fn retry_after(&self, open: &OpenCall) -> Option<Span> {
         let guarded = self.config.routing.at_followers();
         let elsewhere_after = guarded.and_then(|it| it.elsewhere_after);
@@ -269,7 +274,8 @@ impl Client {
         after.map(|after| after + open.details.takes)
     }
 
-    /// Chooses whom a call goes to, and says in a read who may answer it.
+    /// Chooses the replica to send a call to. For a read, also specifies which replicas may answer
+    /// it.
     fn route(&self, open: &mut OpenCall, message: Message, cx: &mut Cx<'_>) -> Message {
         let reader = &self.groups[open.details.group];
         let key = match &message {
@@ -286,14 +292,15 @@ impl Client {
         });
         open.details.to = open.at.or(follower).unwrap_or(reader.leader);
         let is_for_leader = open.at.is_none() && follower.is_none();
-        // Where the leader never changes, there is nobody else who could be asked.
+        // If the leader never changes, the request cannot reach a former leader, so no restriction
+        // is needed.
         message.answered_by(match is_for_leader && self.config.seeks_leader {
             true => AnsweredBy::Leader,
             false => AnsweredBy::Anybody,
         })
     }
 
-    /// Notes how far an answer shows that the client has seen.
+    /// Records that the client has seen the log position in a reply.
     fn learn(&mut self, open: &OpenCall, mut reply: Reply, cx: &Cx<'_>) -> Reply {
         self.seen.see(open.details.group, LogIndex(reply.position));
         if open.is_write {
@@ -310,10 +317,11 @@ impl Client {
         reply
     }
 
-    /// Time is up for a call, if it is still open.
+    /// Times out a call if it is still open.
     ///
-    /// Whoever was asked last may lead no more, or be down, and the next call asks another. A client may well give up sooner than
-    /// it would have sent the call elsewhere.
+    /// The replica that was last contacted may be down or no longer the leader, so the next call
+    /// goes to a different replica. This matters because a call may time out before the client has
+    /// retried it elsewhere.
     fn on_give_up(&mut self, call: Call, cx: &mut Cx<'_>) {
         let Some(open) = self.calls.take(call) else {
             return;
@@ -326,7 +334,8 @@ impl Client {
         self.end(open, Outcome::Info(Reason::Timeout), cx);
     }
 
-    /// Somebody else leads. Where it is known who, the call goes there at once; else it is tried elsewhere a while later.
+    /// Handles a redirect from a replica that is not the leader. If the leader is known, the call
+    /// is sent there immediately. Otherwise it is retried on another replica later.
     fn on_redirect(
         &mut self,
         call: Call,
@@ -338,7 +347,8 @@ impl Client {
         };
         let reader = &mut self.groups[open.details.group];
         if from != reader.leader {
-            // It was asked before this client had heard of another leader; or the user has named it.
+            // The call was sent before this client learned of another leader, or the user chose the
+            // replica.
             return;
         }
         let Some(leader) = leader.filter(|leader| *leader != from) else {
@@ -348,7 +358,7 @@ impl Client {
         open.details.send_to(leader, cx);
     }
 
-    /// The call is over; who leads is worth knowing all the same.
+    /// Updates the known leader from a redirect that arrived after its call had finished.
     fn on_late_redirect(&mut self, (from, leader): (NodeId, Option<NodeId>)) {
         if let Some(leader) = leader
             && let Some(known) = self.groups.iter_mut().find(|it| it.leader == from)
@@ -357,8 +367,9 @@ impl Client {
         }
     }
 
-    /// A replica has not got as far as this client has seen, so the leader is asked. Where that one is behind, it leads no
-    /// more and does not know it: the next retry looks for another.
+    /// Resends a call to the leader because the replica that received it is behind the position
+    /// that this client has seen. If the presumed leader is itself behind, it has been deposed
+    /// without knowing it, and the next retry looks for the new leader.
     fn on_behind(&mut self, call: Call, from: NodeId, cx: &mut Cx<'_>) {
         let Some(open) = self.calls.get_mut(call) else {
             return;
@@ -370,7 +381,8 @@ impl Client {
         open.details.send_to(leader, cx);
     }
 
-    /// Asks all replicas how far they are, where the client wants to know, and sets the timer for the next time.
+    /// Polls all replicas for their log positions if the routing policy limits replica lag, and
+    /// schedules the next poll.
     fn ask_how_far(&mut self, cx: &mut Cx<'_>) {
         let Some(Guarded {
             guard: Guard::LagCap { ask_every, .. },
@@ -405,7 +417,7 @@ impl Client {
         reader.hear_position(from, as_of, said);
     }
 
-    /// A call may have been lost on its way: the same call is sent again. (A read is routed anew.)
+    /// Resends a call that may have been lost. A read is routed again.
     fn on_retry(&mut self, call: Call, cx: &mut Cx<'_>) {
         let Some(mut open) = self.calls.take(call) else {
             return;
@@ -425,7 +437,8 @@ impl Client {
         self.calls.opens(open);
     }
 
-    /// Whoever was asked last has not answered: it may lead no more, or be down.
+    /// Switches away from the replica that was last contacted, because it has not responded and may
+    /// be down or no longer the leader.
     fn look_elsewhere(&mut self, open: &OpenCall, cx: &mut Cx<'_>) {
         let Delivery { group, to, .. } = open.details;
         if self.asks_leader(open) {
@@ -442,7 +455,8 @@ impl Client {
         }
     }
 
-    /// Whether a call went to its replica since that was taken for the leader.
+    /// Returns whether the client chose a call's target because it believed that replica to be the
+    /// leader.
     fn asks_leader(&self, open: &OpenCall) -> bool {
         match self.config.routing {
             _ if open.is_write => true,
@@ -452,8 +466,9 @@ impl Client {
         }
     }
 
-    /// A replica that was taken for the leader has not answered. Where the leader may change, another is asked from here on;
-    /// unless an answer to another call has already said who.
+    /// Handles a presumed leader that has not responded. If the leader can change, the client tries
+    /// another replica from now on, unless a response to another call has already identified the
+    /// new leader.
     fn leave_leader(&mut self, group: usize, silent: NodeId) {
         let reader = &mut self.groups[group];
         if self.config.seeks_leader && reader.leader == silent {
@@ -461,7 +476,7 @@ impl Client {
         }
     }
 
-    /// A call is over; the next write may have its turn.
+    /// Finishes a call, and starts the next queued write if there is one.
     pub(super) fn end(&mut self, open: OpenCall, outcome: Outcome<Reply>, cx: &mut Cx<'_>) {
         if let Some(sharing) = &open.details.sharing {
             cx.cancel_timer(sharing.timer);
@@ -471,7 +486,8 @@ impl Client {
         }
     }
 
-    /// What it sends. Who reads at the leader, whoever that is, may want to be sure that it leads.
+    /// Builds the message for a call. A read that is routed to the leader may require the leader to
+    /// confirm its leadership.
     fn message(
         &self,
         client: NodeId,
@@ -506,7 +522,7 @@ impl Client {
 }
 
 impl Delivery {
-    /// Sends the same message to another replica.
+    /// Resends the call's message to another replica.
     fn send_to(&mut self, to: NodeId, cx: &mut Cx<'_>) {
         self.to = to;
         let message = self.message.clone().expect("kept for being sent again");

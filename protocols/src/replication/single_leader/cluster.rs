@@ -18,7 +18,7 @@ use super::planted::Planted;
 use crate::replication::log::{Epoch, Limit};
 use crate::storage::EngineSetup;
 
-/// The settings of a whole cluster, from which each node's [`Config`] is made.
+/// The settings of a whole cluster, from which each node's [`Config`] is derived.
 ///
 /// ```
 /// use seedbed_protocols::replication::single_leader::{Routing, Settings};
@@ -32,66 +32,78 @@ use crate::storage::EngineSetup;
 /// ```
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// The replicas' nodes. Default: the first nodes of the world.
+    /// The nodes that run replicas. Default: the first nodes of the simulation.
     pub replicas: Vec<NodeId>,
-    /// Which of them takes the writes, for ever; or, where they elect their leader, which is to be the first. Default: the
-    /// first.
+    /// The replica that accepts writes, or the initial leader if the replicas elect their leader.
+    /// Default: the first replica.
     pub leader: NodeId,
-    /// The reign, for entries and messages. There is one only; a configuration that makes another replica the leader by
-    /// hand should raise it. Default: 1.
+    /// The epoch recorded in entries and messages. A fixed leader has only one epoch, so increase
+    /// this value when manually making another replica the leader. Default: 1.
     pub epoch: Epoch,
-    /// How often the leader tells a follower how far its log goes when it has had nothing else to send. Default: 50 ms.
+    /// The interval at which the leader reports the end of its log to a follower when it has
+    /// nothing else to send. Default: 50 ms.
     pub heartbeat: Span,
-    /// Whether the replicas elect their leader, and how; `None`: it is the same for ever. Default: `None`.
+    /// The election settings, or `None` if the replicas do not elect their leader. Default: `None`.
     pub election: Option<Election>,
-    /// Whether somebody outside decides who leads, and how; `None`: nobody does. Default: `None`.
+    /// The settings of the external arbiter that appoints leaders, or `None` if there is no
+    /// arbiter. Default: `None`.
     pub arbitration: Option<Arbitration>,
-    /// Where the leader may change, a silence of it must also be longer than usual: as unlikely as one in 10 to the power of this,
-    /// from 1 to [`PHI_MAX`](super::PHI_MAX); `None`: its length alone counts. Default: `None`.
+    /// The phi accrual threshold for suspecting a leader, from 1 to [`PHI_MAX`](super::PHI_MAX). It
+    /// applies only if the leader can change. When it is set, a leader is suspected only if the
+    /// probability of so long a silence is also at most 1 in 10^phi. With `None`, only the length
+    /// of the silence counts. Default: `None`.
     pub phi: Option<u32>,
-    /// When others are to lead, where the leader may change. Default: none.
+    /// The planned transfers of leadership, if the leader can change. Default: none.
     pub switchovers: Vec<Switchover>,
-    /// Replicas that must not lead. They vote, confirm and serve reads like all others. Default: none.
+    /// The replicas that must not become leader. They still vote, confirm writes and serve reads.
+    /// Default: none.
     pub never_lead: Vec<NodeId>,
-    /// When the leader acknowledges a write. Default: when it is durable at the leader.
+    /// The condition under which the leader acknowledges a write. Default: the write is durable on
+    /// the leader.
     pub acknowledgement: Acknowledgement,
-    /// How an elected leader answers reads. Default: from what it has.
+    /// The way in which an elected leader serves reads. Default: from its local state.
     pub reads: Reads,
-    /// How long a client waits for an answer. Default: 1 s.
+    /// The time that a client waits for a response. Default: 1 s.
     pub client_timeout: Span,
-    /// How long a client waits before it sends a call once more, again and again until its timeout; `None`: it sends it
-    /// once. Default: `None`.
+    /// The interval at which a client resends a call until it times out, or `None` to send each
+    /// call only once. Default: `None`.
     pub retry_after: Option<Span>,
-    /// How long a follower that has asked for what it lacks waits before it asks again. Default: 500 ms.
+    /// The time that a follower waits before repeating a request for missing entries. Default: 500
+    /// ms.
     pub ask_again_after: Span,
-    /// How much the leader ships to one follower ahead of its acknowledgements. Default: 4,096 entries, 1 MiB.
+    /// The maximum amount of unacknowledged data that the leader ships to one follower. Default:
+    /// 4,096 entries, 1 MiB.
     pub window: Limit,
-    /// How much goes into one message. Default: 512 entries, 64 KiB.
+    /// The maximum amount of data in one message. Default: 512 entries, 64 KiB.
     pub batch: Limit,
-    /// After how many applied entries a replica makes its engine durable. Default: 1,024.
+    /// The number of applied entries after which a replica makes its engine durable. Default:
+    /// 1,024.
     pub checkpoint_every: u64,
-    /// Whether each value is stored with how far its writer had seen the log of each group, so that whoever reads it waits
-    /// for as much elsewhere. Must be the same in all groups of a cluster. Default: no.
+    /// Whether each value is stored with the position that its writer had seen in each group's log.
+    /// Clients that read the value then wait for those positions in other groups. This setting must
+    /// be the same in all groups of a cluster. Default: `false`.
     pub dependencies: bool,
-    /// When followers apply what is durable in their logs. Default: at once.
+    /// The policy for when followers apply durable log entries. Default: immediately.
     pub apply: Apply,
-    /// What replicas keep of their logs. Default: everything.
+    /// The policy for how much of their logs replicas retain. Default: everything.
     pub retention: Retention,
-    /// How a replica is set up that the log can't bring up. Default: with a consistent copy.
+    /// The method for initialising a replica that cannot catch up from the log. Default: a
+    /// consistent copy.
     pub setup: Setup,
-    /// Which followers follow others, where the leader is the same for ever. Default: none.
+    /// The followers that follow other followers, if the leader is fixed. Default: none.
     pub upstreams: Vec<Upstream>,
-    /// What becomes of writes that a replica has and its new leader has not. Default: they are thrown away.
+    /// The policy for writes that a replica has but its new leader does not. Default: they are
+    /// discarded.
     pub rewound: Rewound,
-    /// The outside store that the leader writes to. Default: there is none.
+    /// The external store that the leader writes to. Default: none.
     pub outside: Option<Outside>,
-    /// A bug on purpose. For tests only.
+    /// A deliberately planted bug, for tests only.
     #[doc(hidden)]
     pub planted: Planted,
 }
 
 impl Default for Settings {
-    /// One replica, on the first node.
+    /// Returns the settings for a single replica on the first node.
     fn default() -> Self {
         Self {
             replicas: vec![NodeId(0)],
@@ -130,7 +142,8 @@ impl Default for Settings {
 }
 
 impl Settings {
-    /// The defaults, for replicas on the first `replicas` nodes of the world, the first of which is the leader.
+    /// Returns the default settings for replicas on the first `replicas` nodes of the simulation.
+    /// The first replica is the leader.
     pub fn new(replicas: u32) -> Self {
         Self {
             replicas: (0..replicas).map(NodeId).collect(),
@@ -138,11 +151,12 @@ impl Settings {
         }
     }
 
-    /// What the replica on `node` is told, with this engine under it, or this engine and its settings.
+    /// Returns the configuration of the replica on `node`. `storage` specifies its engine,
+    /// optionally with settings.
     ///
     /// # Panics
-    /// When `node` or the leader is none of the replicas, the first leader must not lead, or both an arbiter and the replicas are to
-    /// decide who leads.
+    /// Panics if `node` or the leader is not one of the replicas, if the initial leader is not
+    /// allowed to lead, or if both an arbiter and elections are configured.
     pub fn replica(&self, node: NodeId, storage: impl Into<EngineSetup>) -> Config {
         for node in [node, self.leader] {
             assert!(
@@ -192,15 +206,15 @@ impl Settings {
         })
     }
 
-    /// When a replica acknowledges writes while it leads.
+    /// Returns the acknowledgement rule that applies while `leader` is the leader.
     pub fn acknowledgement_under(&self, leader: NodeId) -> Acknowledgement {
         self.acknowledgement.led_by(leader, &self.in_order())
     }
 
-    /// What the arbiter is told.
+    /// Returns the arbiter's configuration.
     ///
     /// # Panics
-    /// When there is none.
+    /// Panics if no arbiter is configured.
     pub fn arbiter(&self) -> Config {
         Config::Arbiter(ArbiterConfig {
             settings: Arc::new(self.clone()),
@@ -209,7 +223,7 @@ impl Settings {
         })
     }
 
-    /// The place of a replica among cascading followers.
+    /// Returns a replica's position in the hierarchy of cascading followers.
     fn cascade(&self, node: NodeId) -> Cascade {
         let followers = self.upstreams.iter().filter(|it| it.upstream == node);
         let own = self.upstreams.iter().find(|it| it.follower == node);
@@ -219,13 +233,14 @@ impl Settings {
         }
     }
 
-    /// What a client is told that reads by `routing`; `sticky_hash` is a hash of its user.
+    /// Returns the configuration of a client that routes reads according to `routing`.
+    /// `sticky_hash` is a hash of the client's user.
     pub fn client(&self, routing: Routing, sticky_hash: u64) -> Config {
         let groups = Arc::from([self.group(Bytes::new())]);
         Config::Client(self.client_of(groups, routing, None, (Bytes::new(), sticky_hash)))
     }
 
-    /// What a store of tokens is told that are about the logs of these groups.
+    /// Returns the configuration of a store for tokens that refer to the logs of `groups`.
     pub fn token_store(&self, groups: Arc<[Group]>) -> Config {
         Config::TokenStore(TokenStoreConfig {
             groups,
@@ -234,10 +249,10 @@ impl Settings {
         })
     }
 
-    /// What the outside store is told.
+    /// Returns the external store's configuration.
     ///
     /// # Panics
-    /// When there is none.
+    /// Panics if no external store is configured.
     pub fn outside_store(&self) -> Config {
         Config::OutsideStore(OutsideStoreConfig {
             fencing: self.outside.expect("there is an outside store").fencing,
@@ -245,7 +260,8 @@ impl Settings {
         })
     }
 
-    /// The replicas as clients know them, for the keys from `from` on.
+    /// Returns the clients' view of these replicas: a group that stores the key range starting at
+    /// `from`.
     pub fn group(&self, from: Bytes) -> Group {
         Group {
             from,
@@ -254,10 +270,12 @@ impl Settings {
         }
     }
 
-    /// What a client is told that asks several groups, in the order of their keys, and whose user has this name and hash.
+    /// Returns the configuration of a client that uses several groups, given in key order. The last
+    /// argument is the user's name and hash.
     ///
     /// # Panics
-    /// When the first group is not there for the first of all keys, or they are out of order.
+    /// Panics if the first group does not start at the empty key, or if the groups are not in key
+    /// order.
     pub fn client_of(
         &self,
         groups: Arc<[Group]>,
@@ -281,8 +299,9 @@ impl Settings {
             seeks_leader: failover_after.is_some(),
             reads_latest: self.election.is_some() && self.reads != Reads::Local,
             timeout: self.client_timeout,
-            // Who has no answer asks another replica, well before all others have taken the leader for dead: one that does not
-            // lead sends the client on, so that asking too early costs a message.
+            // By default, a client that gets no response tries another replica well before the
+            // leader would be declared dead. A replica that is not the leader redirects the client,
+            // so retrying too early costs only a message.
             retry_after: self
                 .retry_after
                 .or(failover_after.map(|it| Span::from_nanos(it.as_nanos() / 2))),
@@ -290,7 +309,7 @@ impl Settings {
         }
     }
 
-    /// All replicas, the first leader first.
+    /// Returns all replicas, starting with the initial leader.
     fn in_order(&self) -> Arc<[NodeId]> {
         let followers = self.followers();
         let first = std::iter::once(self.leader);

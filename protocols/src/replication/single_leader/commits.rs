@@ -1,4 +1,5 @@
-//! How far a leader's writes are acknowledged, and how long the oldest has waited.
+//! Tracks the position up to which a leader's writes are acknowledged, and how long the oldest
+//! unacknowledged write has waited.
 
 use std::collections::VecDeque;
 
@@ -12,26 +13,31 @@ use super::note::Note;
 use super::planted::Planted;
 use crate::replication::log::LogIndex;
 
-/// How many groups are told apart that wait: with more, neighbours become one.
+/// The maximum number of groups of unconfirmed entries that are tracked separately. Beyond this
+/// limit, adjacent groups are merged.
 const GROUPS_MAX: usize = 1024;
 
-/// What waits for confirmations at a leader, and what does not any more.
+/// A leader's record of which entries are committed and which are still waiting for confirmation.
 #[derive(Clone, Debug)]
 pub(super) struct Commits {
-    /// Enough followers have confirmed everything up to here, or it went without them.
+    /// The commit position. Each entry up to this position has either been confirmed by enough
+    /// followers or been committed without waiting for them.
     committed: LogIndex,
-    /// Clients may be answered up to here: no further than that, and less far where followers apply what is committed first.
+    /// The position up to which clients may be answered. It never exceeds `committed`, and trails
+    /// it if followers must first apply committed entries.
     answerable: LogIndex,
-    /// Groups that became durable together and are not confirmed, oldest first: the last entry of each, and since when.
+    /// The groups of unconfirmed entries, oldest first. A group consists of entries that became
+    /// durable together, and is stored as its last index and the time at which it began waiting.
     waiting: VecDeque<(LogIndex, LocalInstant)>,
-    /// It has fallen back, and waits for nobody.
+    /// Whether the leader has fallen back to acknowledging writes without waiting for followers.
     is_alone: bool,
     fall_back: Option<TimerHandle>,
 }
 
 impl Commits {
-    /// Of a leader that boots with a log up to `durable`. It can't know what of it was confirmed: only who waits for
-    /// nobody takes it for committed.
+    /// Creates the state of a leader that boots with a log up to `durable`. The leader cannot know
+    /// which entries were confirmed, so it treats the log as committed only if it does not wait for
+    /// followers.
     pub(super) fn boot(config: &ReplicaConfig, durable: LogIndex, cx: &mut Cx<'_>) -> Self {
         let acknowledgement = &config.acknowledgement;
         let trusts_log = config.settings.planted == Planted::TrustLogAfterRestart;
@@ -50,8 +56,9 @@ impl Commits {
         commits
     }
 
-    /// Of a leader that was elected, and knows that everything up to `committed` is acknowledged. Its log ends with the
-    /// first entry of its `reign`, and is durable up to `durable`.
+    /// Creates the state of a newly elected leader. All entries up to `committed` are known to be
+    /// acknowledged. The leader's log is durable up to `durable` and ends at `reign`, which is the
+    /// first entry of its term.
     pub(super) fn elected(
         config: &ReplicaConfig,
         committed: LogIndex,
@@ -77,29 +84,30 @@ impl Commits {
         commits
     }
 
-    /// The leader leads no more.
+    /// Cancels the fallback timer when the leader steps down.
     pub(super) fn stop(&mut self, cx: &mut Cx<'_>) {
         if let Some(timer) = self.fall_back.take() {
             cx.cancel_timer(timer);
         }
     }
 
-    /// Everything up to here is acknowledged, or may be.
+    /// Returns the position up to which every entry is either acknowledged or ready to be
+    /// acknowledged.
     pub(super) fn committed(&self) -> LogIndex {
         self.committed
     }
 
-    /// Up to here clients may be told that their writes are done.
+    /// Returns the position up to which clients may be told that their writes are complete.
     pub(super) fn answerable(&self) -> LogIndex {
         self.answerable
     }
 
-    /// Whether any write waits for followers.
+    /// Returns whether any write is waiting for followers.
     pub(super) fn is_waiting(&self) -> bool {
         !self.waiting.is_empty() && !self.is_alone
     }
 
-    /// The log is durable up to here.
+    /// Records that the log is durable up to `durable`.
     pub(super) fn is_durable(
         &mut self,
         acknowledgement: &Acknowledgement,
@@ -116,7 +124,8 @@ impl Commits {
         self.set_fall_back(acknowledgement, cx);
     }
 
-    /// Makes one group of two, as old as the older: there are half as many.
+    /// Halves the number of groups by merging adjacent pairs. Each merged group keeps the older
+    /// start time.
     fn merge_groups(&mut self) {
         let mut merged = VecDeque::with_capacity(GROUPS_MAX);
         while let Some((mut last, since)) = self.waiting.pop_front() {
@@ -128,8 +137,9 @@ impl Commits {
         self.waiting = merged;
     }
 
-    /// Enough followers have confirmed everything up to `confirmed`, and have done up to `answerable` what clients wait for; the log
-    /// is durable up to `durable`.
+    /// Advances the commit state. Enough followers have confirmed all entries up to `confirmed`.
+    /// Entries up to `answerable` have also reached the acknowledgement level that clients wait
+    /// for. The log is durable up to `durable`.
     pub(super) fn advance(
         &mut self,
         acknowledgement: &Acknowledgement,
@@ -164,14 +174,15 @@ impl Commits {
         }
     }
 
-    /// What is not confirmed is so young that it has half of the leader's patience left.
+    /// Returns whether every unconfirmed entry has waited for at most half of the fallback timeout.
     fn is_caught_up(&self, acknowledgement: &Acknowledgement, cx: &Cx<'_>) -> bool {
         let oldest = self.waiting.front();
         let patience = acknowledgement.fall_back_after.unwrap_or_default();
         oldest.is_none_or(|(_, since)| cx.clock().since(*since).saturating_mul(2) <= patience)
     }
 
-    /// Sets the timer for the oldest group, unless it is set or there is nothing to wait for.
+    /// Sets the fallback timer for the oldest group of unconfirmed entries, unless the timer is
+    /// already set or no entries are waiting.
     fn set_fall_back(&mut self, acknowledgement: &Acknowledgement, cx: &mut Cx<'_>) {
         if self.is_alone || self.fall_back.is_some() {
             return;
@@ -185,7 +196,7 @@ impl Commits {
         }
     }
 
-    /// The oldest group has waited too long.
+    /// Stops waiting for followers because the oldest group of unconfirmed entries has timed out.
     pub(super) fn on_fall_back(&mut self, durable: LogIndex, cx: &mut Cx<'_>) {
         self.fall_back = None;
         self.is_alone = true;
@@ -193,7 +204,8 @@ impl Commits {
         cx.note(Note::FellBack { entries });
     }
 
-    /// One short line on what it is doing; empty for nothing of note.
+    /// Returns a short description of the leader's commit state, or an empty string if there is
+    /// nothing to report.
     pub(super) fn doing(&self, durable: LogIndex) -> String {
         match (self.is_alone, durable.since(self.answerable)) {
             (true, _) => "acknowledges alone".to_owned(),
@@ -204,10 +216,11 @@ impl Commits {
     }
 }
 
-/// How long a follower may be silent and still counts as connected, in heartbeats.
+/// The number of heartbeat intervals for which a follower can be silent and still count as
+/// connected.
 const HEARTBEATS_OF_SILENCE: u64 = 4;
 
-/// How long a follower may be silent and still counts as connected.
+/// Returns how long a follower can be silent and still count as connected.
 pub(super) fn silence_max(heartbeat: Span) -> Span {
     heartbeat.saturating_mul(HEARTBEATS_OF_SILENCE)
 }

@@ -1,4 +1,4 @@
-//! What nodes are told at their boots.
+//! The configurations that nodes receive when they boot.
 
 use std::sync::Arc;
 
@@ -12,52 +12,54 @@ use super::planted::Planted;
 use crate::replication::log::Epoch;
 use crate::storage::EngineSetup;
 
-/// What a node is told at every boot. [`Settings`] make it.
+/// The configuration that a node receives at every boot. It is derived from [`Settings`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Config {
-    /// It is a replica.
+    /// The node is a replica.
     Replica(ReplicaConfig),
-    /// It decides who leads.
+    /// The node is the arbiter, which appoints leaders.
     Arbiter(ArbiterConfig),
-    /// It is a client.
+    /// The node is a client.
     Client(ClientConfig),
-    /// It is a store of tokens.
+    /// The node is a token store.
     TokenStore(TokenStoreConfig),
-    /// It is an outside store.
+    /// The node is an external store.
     OutsideStore(OutsideStoreConfig),
 }
 
-/// What a replica is told.
+/// The configuration of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplicaConfig {
-    /// Those of the group.
+    /// The settings of the replica's group.
     pub settings: Arc<Settings>,
-    /// Its part.
+    /// The replica's role at boot.
     pub part: Part,
-    /// Its storage engine, and how that is used.
+    /// The replica's storage engine and its settings.
     pub storage: Arc<EngineSetup>,
-    /// The epoch that it knows of.
+    /// The latest epoch known to the replica.
     pub epoch: Epoch,
-    /// When it acknowledges writes while it leads.
+    /// The acknowledgement rule that applies while this replica is the leader.
     pub acknowledgement: Acknowledgement,
-    /// Its place among cascading followers.
+    /// The replica's position in the hierarchy of cascading followers.
     pub cascade: Cascade,
 }
 
 impl ReplicaConfig {
-    /// Who decides who leads, where it is not the replicas.
+    /// Returns the arbiter's node, if leaders are appointed by an arbiter.
     pub(super) fn arbiter(&self) -> Option<NodeId> {
         self.settings.arbitration.map(|it| it.arbiter)
     }
 
-    /// Whether the arbiter wants to know how far it has acknowledged while it leads.
+    /// Returns whether this replica must report its acknowledged position to the arbiter while it
+    /// is the leader.
     pub(super) fn reports_position(&self) -> bool {
         let arbitration = self.settings.arbitration;
         arbitration.is_some_and(|it| it.lag_max.is_some())
     }
 
-    /// Whether clients wait for followers that apply a write only when it is committed. Members do, since the next leader may take back
-    /// what is not, and what is applied can't be taken back.
+    /// Returns whether clients wait for followers that apply a write only after it is committed.
+    /// Members of a group whose leader can change delay applying in this way, because the next
+    /// leader may roll back uncommitted entries and applied entries cannot be undone.
     pub(super) fn applies_after_commit(&self) -> bool {
         let Acknowledgement { wait, level, .. } = &self.acknowledgement;
         let is_member = matches!(self.part, Part::Member { .. });
@@ -65,111 +67,116 @@ impl ReplicaConfig {
     }
 }
 
-/// A replica's part at its boot. Only members change it.
+/// A replica's role at boot. Only a `Member` can change role later.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Part {
-    /// It takes the writes, and ships them.
+    /// The replica accepts writes and ships them to its followers.
     Leader {
-        /// To these.
+        /// The followers that receive the writes.
         followers: Arc<[NodeId]>,
     },
-    /// It is a member of a group whose leader changes: by election, or as an arbiter says.
+    /// The replica is a member of a group whose leader can change, by election or by an arbiter's
+    /// appointment.
     Member {
-        /// The others.
+        /// The other members of the group.
         peers: Arc<[NodeId]>,
-        /// While the group is new, it stands for election at once.
+        /// Whether the replica stands for election immediately when the group is new.
         stands_first: bool,
     },
-    /// It follows.
+    /// The replica is a follower.
     Follower {
-        /// Whom.
+        /// The replica to follow.
         leader: NodeId,
     },
 }
 
-/// What an arbiter is told.
+/// The configuration of an arbiter.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ArbiterConfig {
-    /// Those of the group.
+    /// The settings of the replica's group.
     pub settings: Arc<Settings>,
-    /// Its own.
+    /// The arbiter's own settings.
     pub arbitration: Arbitration,
-    /// The replicas, in the order in which they are preferred: first the one that is to lead first.
+    /// The replicas in order of preference, starting with the initial leader.
     pub replicas: Arc<[NodeId]>,
 }
 
-/// What a store of tokens is told.
+/// The configuration of a token store.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TokenStoreConfig {
-    /// The replicas whose logs the tokens are about.
+    /// The replica groups whose logs the tokens refer to.
     pub groups: Arc<[Group]>,
-    /// How long it waits for leaders before it asks again.
+    /// The time that the store waits for leaders to respond before repeating its request.
     pub ask_again_after: Span,
-    /// A bug on purpose. For tests only.
+    /// A deliberately planted bug, for tests only.
     #[doc(hidden)]
     pub planted: Planted,
 }
 
-/// What an outside store is told.
+/// The configuration of an external store.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct OutsideStoreConfig {
-    /// Whether it refuses what a past leader writes.
+    /// Whether the store rejects writes from former leaders.
     pub fencing: bool,
-    /// A bug on purpose. For tests only.
+    /// A deliberately planted bug, for tests only.
     #[doc(hidden)]
     pub planted: Planted,
 }
 
-/// Replicas with a log of their own, and the keys that they are there for: those from `from` on, up to where the next group
-/// begins.
+/// A group of replicas with its own log. The group is responsible for the keys from `from` up to
+/// the start of the next group.
 ///
-/// Groups are disjoint: no replica is in two. (Real systems put many partitions on each node, and move them about.)
+/// No replica belongs to more than one group. Real systems place many partitions on each node and
+/// move them between nodes.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Group {
-    /// The first of its keys; empty for the first of all.
+    /// The first key of the group's range. It is empty for the first group.
     pub from: Bytes,
-    /// Where writes go; where the leader may change, at first.
+    /// The replica that receives writes, or the initial leader if the leader can change.
     pub leader: NodeId,
-    /// Where reads may go. Where there are none, they go to the leader.
+    /// The followers that can serve reads. If there are none, reads go to the leader.
     pub followers: Arc<[NodeId]>,
 }
 
-/// What a client is told.
+/// The configuration of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientConfig {
-    /// Whom to ask for which keys, in the order of the keys.
+    /// The replica groups, in key order.
     pub groups: Arc<[Group]>,
-    /// Where reads go.
+    /// The policy for routing reads.
     pub routing: Routing,
-    /// The store through which the devices of its user share their tokens; `None`: they don't.
+    /// The store through which the user's devices share their tokens, or `None` if they do not
+    /// share them.
     pub token_store: Option<NodeId>,
-    /// The user's name. A key is their own where this is one of its parts, which `/` separates: `users/1234/picture`.
+    /// The user's name. The user owns every key that has this name as one of its `/`-separated
+    /// components, as in `users/1234/picture`.
     pub user: Bytes,
-    /// What chooses the follower of a sticky client: a hash of its user, so that all devices of one user read from one
-    /// follower (DDIA chapter 5, "Monotonic Reads").
+    /// The hash that selects a sticky client's follower. It is derived from the user, so that all
+    /// of a user's devices read from the same follower (DDIA chapter 5, "Monotonic Reads").
     pub sticky_hash: u64,
     /// See [`Settings::dependencies`](super::Settings::dependencies).
     pub dependencies: bool,
-    /// The leader may change: who gets no answer, or hears that it is another, asks elsewhere.
+    /// Whether the leader can change. If so, the client tries another replica when it gets no
+    /// response or is redirected.
     pub seeks_leader: bool,
-    /// Whoever answers its reads at the leader has to make sure that it leads.
+    /// Whether the leader must confirm its leadership before answering this client's reads.
     pub reads_latest: bool,
     /// See [`Settings::client_timeout`](super::Settings::client_timeout).
     pub timeout: Span,
     /// See [`Settings::retry_after`](super::Settings::retry_after).
     pub retry_after: Option<Span>,
-    /// A bug on purpose. For tests only.
+    /// A deliberately planted bug, for tests only.
     #[doc(hidden)]
     pub planted: Planted,
 }
 
 impl Group {
-    /// All of them, the first leader last.
+    /// Returns all replicas of the group, with the initial leader last.
     pub(super) fn replicas(&self) -> impl Iterator<Item = NodeId> {
         self.followers.iter().copied().chain([self.leader])
     }
 
-    /// The one that comes after another, where they stand in a circle.
+    /// Returns the next replica after `replica` in round-robin order.
     pub(super) fn after(&self, replica: NodeId) -> NodeId {
         let mut after = self.replicas().skip_while(|it| *it != replica).skip(1);
         let next = after.next().or_else(|| self.replicas().next());
@@ -178,12 +185,12 @@ impl Group {
 }
 
 impl ClientConfig {
-    /// The group that has a key, by its place among the groups.
+    /// Returns the index of the group that stores `key`.
     pub(super) fn group_of(&self, key: &[u8]) -> usize {
         self.groups.partition_point(|group| *group.from <= *key) - 1
     }
 
-    /// Whether a key is the user's own.
+    /// Returns whether the user owns `key`.
     pub(super) fn owns(&self, key: &[u8]) -> bool {
         !self.user.is_empty()
             && key

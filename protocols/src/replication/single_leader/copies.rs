@@ -1,4 +1,4 @@
-//! Copies of a replica's state that it makes for others: for those that the log can't bring up.
+//! The state copies that a replica makes for other replicas that cannot catch up from the log.
 //!
 //! ```text
 //!   leader                             follower
@@ -14,19 +14,23 @@
 //!     ├─ append 2049 … ────────────────►│  and is caught up as any other
 //! ```
 //!
-//! The view and the entry after which the log goes on belong together: a copy has the effects of the entries up to there, all of
-//! them and no other, with what each client did last and the epoch of that entry. (PostgreSQL's `pg_basebackup` has the position of
-//! its checkpoint, MySQL's clone plugin that of the binary log, Raft's snapshots the last index and term that they include, §7.)
+//! The snapshot being copied must correspond to the entry after which the log continues. A copy
+//! contains the effects of exactly the entries up to that entry, together with each client's last
+//! write and the entry's epoch. Similarly, PostgreSQL's `pg_basebackup` records the position of its
+//! checkpoint, MySQL's clone plugin records the binary log position, and Raft's snapshots record
+//! the last included index and term (§7).
 //!
-//! What has come of a copy is of use as long as somebody can go on with the same one: the state after an entry is the same
-//! wherever it is looked at, so a copy may even go on after its leader has restarted, if nothing was written meanwhile.
+//! A partial copy remains useful as long as a sender can continue the same copy. The state after a
+//! given entry is identical on every replica, so a copy can even resume after the leader has
+//! restarted, provided that nothing was written in the meantime.
 //!
-//! # Without a view
+//! # Copying without a snapshot
 //!
-//! [`Setup::CopyFiles`] is how it must not be done: rows are copied as they are when their turn comes, and the follower
-//! is told where the leader stands *at the end*. What was written to a row after it was copied, and before the end, it never gets.
-//! (DDIA chapter 5, "Setting Up New Followers": clients are constantly writing, so a standard file copy would see different parts
-//! of the database at different points in time.)
+//! [`Setup::CopyFiles`] demonstrates the incorrect approach. Each row is copied in whatever state
+//! it has at that moment, and the follower is given the leader's position *at the end* of the copy.
+//! The follower never receives writes made to a row after the row was copied but before the copy
+//! ended. See DDIA chapter 5, "Setting Up New Followers": clients are constantly writing, so a
+//! standard file copy would see different parts of the database at different points in time.
 
 use std::sync::Arc;
 
@@ -44,10 +48,10 @@ use crate::storage::{EngineError, SnapshotId};
 
 pub use super::options::Setup;
 
-/// Parts that may be on their way to one follower.
+/// The maximum number of parts in flight to one follower.
 const WINDOW: u32 = 4;
 
-/// The copies under way, one for each follower that takes one.
+/// The copies in progress, one for each receiving follower.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Copies {
     copies: Vec<Copying>,
@@ -57,19 +61,19 @@ pub(super) struct Copies {
 struct Copying {
     to: NodeId,
     of: EntryId,
-    /// What is read; `None`: the rows as they are.
+    /// The snapshot being copied, or `None` to read the live rows.
     view: Option<SnapshotId>,
     /// The last key that was sent.
     after: Option<Bytes>,
     sent: u32,
     arrived: u32,
-    /// The last part was sent.
+    /// Whether the last part has been sent.
     is_sent: bool,
     heard_at: LocalInstant,
 }
 
 impl Copies {
-    /// A follower wants a copy, or the rest of one.
+    /// Handles a follower's request for a new copy or for the rest of a partial one.
     pub(super) fn on_want(
         &mut self,
         core: &mut Core,
@@ -122,7 +126,7 @@ impl Copies {
         Ok(())
     }
 
-    /// So many parts have arrived.
+    /// Handles a follower's acknowledgement that it has received `parts` parts.
     pub(super) fn on_arrived(
         &mut self,
         core: &mut Core,
@@ -138,17 +142,17 @@ impl Copies {
         copy.send(core, cx)
     }
 
-    /// A follower needs no copy, or no more.
+    /// Ends any copy in progress to a follower that does not need it.
     pub(super) fn end(&mut self, core: &mut Core, to: NodeId) {
         self.end_if(core, |copy| copy.to == to);
     }
 
-    /// Gives up copies whose takers have said nothing for long.
+    /// Abandons copies whose recipients have been silent for too long.
     pub(super) fn expire(&mut self, core: &mut Core, now: LocalInstant) {
         self.end_if(core, |copy| now.since(copy.heard_at) > COPY_PATIENCE);
     }
 
-    /// Gives up all.
+    /// Abandons all copies.
     pub(super) fn stop(&mut self, core: &mut Core) {
         self.end_if(core, |_| true);
     }
@@ -163,14 +167,14 @@ impl Copies {
         });
     }
 
-    /// The entry after which the log is needed for them.
+    /// Returns the entry after which the log must be retained for the copies in progress.
     pub(super) fn first(&self) -> Option<LogIndex> {
         self.copies.iter().map(|copy| copy.of.index).min()
     }
 }
 
 impl Copying {
-    /// Sends what comes next, as far as the window allows.
+    /// Sends as many further parts as the window allows.
     fn send(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Result<(), EngineError> {
         while !self.is_sent && self.sent.saturating_sub(self.arrived) < WINDOW {
             let bytes_max = core.config.settings.batch.bytes;
@@ -197,7 +201,7 @@ impl Copying {
         Ok(())
     }
 
-    /// The entry after which the taker is to go on.
+    /// Returns the entry after which the recipient's log continues.
     fn ends(&self, core: &Core) -> EntryId {
         match self.view {
             Some(_) if core.config.settings.planted == Planted::BindCopyTooLate => {

@@ -1,68 +1,75 @@
-//! When a silence is taken for a death: failure detectors.
+//! Failure detectors, which decide when a silent node is considered dead.
 //!
-//! No message tells that a node is dead; there is only silence, and a node that is slow, paused or cut off is silent too. Whoever
-//! waits long makes few mistakes and notices late, and whoever waits a short while does the opposite: there is no right timeout,
-//! only a price for each.
+//! A dead node can be detected only by its silence, but a slow, paused or partitioned node is
+//! silent too. A long timeout causes few false suspicions but detects failures late, and a short
+//! timeout does the opposite. Every choice of timeout is a trade-off.
 //!
 //! ```text
-//!   heard      ●    ●    ●     ●  ●        ●     ●   ●  ●            ╳
+//!   received   ●    ●    ●     ●  ●        ●     ●   ●  ●            ╳
 //!              └─ 50 ms ┘                                 the leader is dead from here on
-//!   timeout of 60 ms            a mistake ↑  ↑ another       ↑ noticed after 60 ms
-//!   phi of 8                                                             ↑ noticed after what such silences would make unlikely
+//!   timeout of 60 ms            a mistake ↑  ↑ another       ↑ detected after 60 ms
+//!   phi of 8                                                             ↑ detected once the silence is unlikely enough
 //! ```
 //!
-//! A **timeout** is a fixed length. **Phi accrual** (Hayashibara, Défago, Yared and Katayama, *The φ Accrual Failure Detector*,
-//! SRDS 2004) learns from the intervals between the last signs of life, takes them for normally distributed, and asks how likely
-//! a silence as long as this one is, if the node lives: once in 10^φ times. At a threshold of 8 it is wrong once in a hundred
-//! million heartbeats, if the intervals are what it takes them for, and as long as the network does not change. So it waits
-//! longer where messages come irregularly, and not where they come like a clock.
+//! A **timeout** is a fixed duration. **Phi accrual** (Hayashibara, Défago, Yared and Katayama,
+//! *The φ Accrual Failure Detector*, SRDS 2004) models the recent intervals between heartbeats as a
+//! normal distribution. It computes φ such that a live node would be silent for this long once in
+//! 10^φ times. With a threshold of 8, it is wrong once in a hundred million heartbeats, provided
+//! that the model fits and the network does not change. It therefore waits longer when messages
+//! arrive irregularly than when they arrive steadily.
 //!
-//! Here the two go together: a silence is taken for a death once it is longer than the timeout **and** less likely than phi allows.
+//! This implementation combines the two. A node is considered dead once its silence is longer than
+//! the timeout **and** less likely than the phi threshold allows.
 //!
-//! What real systems do: Cassandra's threshold is 8, too, over the last 1,000 intervals, which it takes for exponentially
-//! distributed, so that it needs their mean only; Akka's is 8 over 200 that it takes for normal, with a lower bound for their
-//! spread and a pause that is always forgiven, which is what the timeout does here. MySQL, PostgreSQL, Redis and MongoDB use plain
-//! timeouts.
+//! Cassandra also uses a threshold of 8. It models the last 1,000 intervals as an exponential
+//! distribution, so it needs only their mean. Akka uses a threshold of 8 and models 200 intervals
+//! as a normal distribution, with a minimum standard deviation and a pause that is always
+//! tolerated, like the timeout here. MySQL, PostgreSQL, Redis and MongoDB use plain timeouts.
 
 use std::collections::VecDeque;
 
 use seedbed_sim::Span;
 
-/// How many intervals are remembered, the latest.
+/// The number of recent intervals that are remembered.
 const INTERVALS_MAX: usize = 200;
 
-/// Who knows fewer than these knows too little, and forgives a silence of [`HEARTBEATS_AT_FIRST`].
+/// The minimum number of intervals needed for an estimate. Until it has this many, the detector
+/// tolerates [`HEARTBEATS_AT_FIRST`] missed heartbeats.
 const INTERVALS_MIN: usize = 20;
 
-/// So many heartbeats may fail to come at first.
+/// The number of missed heartbeats that are tolerated until enough intervals are known.
 const HEARTBEATS_AT_FIRST: u64 = 10;
 
-/// The greatest threshold: beyond it a normal distribution says nothing about anything real.
+/// The maximum phi threshold. Beyond it, the tail of a normal distribution has no practical
+/// meaning.
 pub const PHI_MAX: u32 = 16;
 
-/// Says how long a node may be silent.
+/// A failure detector, which determines how long a node may be silent.
 #[derive(Clone, Debug)]
 pub(super) struct Detector {
-    /// It may always be silent for so long.
+    /// The length of silence that is always tolerated.
     timeout: Span,
     accrual: Option<Accrual>,
 }
 
-/// What phi accrual knows of a node's signs of life. All of it is in whole numbers, so that every platform decides alike.
+/// The heartbeat statistics used by phi accrual. They are all integers, so that every platform
+/// makes the same decisions.
 #[derive(Clone, Debug)]
 struct Accrual {
-    /// So many thousandths of a standard deviation lie between the mean and a silence that is as unlikely as the threshold.
+    /// The amount by which a silence must exceed the mean interval to reach the threshold, in
+    /// thousandths of a standard deviation.
     deviations_milli: u64,
-    /// What an interval should be; a quarter of it is the least spread that is believed.
+    /// The expected heartbeat interval. A quarter of it is used as the minimum standard deviation.
     heartbeat: Span,
-    /// The latest intervals, oldest first, with their sum and that of their squares.
+    /// The most recent intervals, oldest first. The next two fields hold their sum and the sum of
+    /// their squares.
     intervals: VecDeque<u64>,
     sum: u128,
     squares: u128,
 }
 
 impl Detector {
-    /// For a node that gives a sign of life with each `heartbeat`.
+    /// Creates a detector for a node that sends heartbeats at the interval `heartbeat`.
     pub(super) fn new(timeout: Span, phi: Option<u32>, heartbeat: Span) -> Self {
         Self {
             timeout,
@@ -70,14 +77,14 @@ impl Detector {
         }
     }
 
-    /// The node has given a sign of life, so long after the one before.
+    /// Records a heartbeat, given the time since the previous one.
     pub(super) fn beats(&mut self, after: Span) {
         if let Some(accrual) = &mut self.accrual {
             accrual.add(after);
         }
     }
 
-    /// It is another node from here on.
+    /// Clears the recorded intervals, so that the detector can monitor a different node.
     pub(super) fn forget(&mut self) {
         if let Some(accrual) = &mut self.accrual {
             accrual.intervals.clear();
@@ -85,7 +92,7 @@ impl Detector {
         }
     }
 
-    /// How long it may be silent now; from then on it is taken for dead.
+    /// Returns how long the node can currently be silent before it is considered dead.
     pub(super) fn patience(&self) -> Span {
         let accrued = self.accrual.as_ref().map(Accrual::patience);
         self.timeout.max(accrued.unwrap_or_default())
@@ -116,14 +123,14 @@ impl Accrual {
         self.squares += square(nanos);
     }
 
-    /// The silence at which phi reaches the threshold.
+    /// Returns the length of silence at which phi reaches the threshold.
     fn patience(&self) -> Span {
         if self.intervals.len() < INTERVALS_MIN {
             return self.heartbeat.saturating_mul(HEARTBEATS_AT_FIRST);
         }
         let count = self.intervals.len() as u128;
         let mean = self.sum / count;
-        // The mean is rounded down, so this is never below zero.
+        // The mean is rounded down, so the variance is never negative.
         let variance = self.squares / count - mean * mean;
         let least = u128::from(self.heartbeat.as_nanos()) / 4;
         let deviation = variance.isqrt().max(least);
@@ -136,7 +143,8 @@ fn square(nanos: u64) -> u128 {
     u128::from(nanos) * u128::from(nanos)
 }
 
-/// How many standard deviations, in thousandths, a normal variable exceeds its mean by once in 10^phi times.
+/// Returns the distance above the mean that a normally distributed variable exceeds with a
+/// probability of 1 in 10^phi. The result is in thousandths of a standard deviation.
 fn deviations_milli(phi: u32) -> u64 {
     assert!((1..=PHI_MAX).contains(&phi), "a threshold of {phi}");
     let allowed = libm::pow(10.0, -f64::from(phi));
@@ -144,7 +152,8 @@ fn deviations_milli(phi: u32) -> u64 {
         let deviations = milli as f64 / 1000.0;
         0.5 * libm::erfc(deviations * std::f64::consts::FRAC_1_SQRT_2) > allowed
     };
-    // Nine deviations are exceeded less than once in 10^18 times.
+    // The probability that a normally distributed variable exceeds its mean by nine standard
+    // deviations is less than 1 in 10^18.
     let (mut low, mut high) = (0, 9_000);
     while low < high {
         let middle = (low + high) / 2;
@@ -173,7 +182,7 @@ mod tests {
         Detector::new(Span::from_millis(millis), None, HEARTBEAT)
     }
 
-    /// The quantiles of the normal distribution, as tables have them, rounded up.
+    /// Checks against tabulated quantiles of the normal distribution, rounded up.
     #[test]
     fn phi_is_how_unlikely_a_silence_is() {
         let known = [(1, 1_282), (2, 2_327), (3, 3_091), (8, 5_613), (12, 7_035)];
@@ -188,7 +197,7 @@ mod tests {
         for _ in 0..1_000 {
             detector.beats(HEARTBEAT);
         }
-        // 50 ms and 5.613 times 12.5 ms.
+        // The expected value is 50 ms + 5.613 × 12.5 ms.
         assert_eq!(detector.patience(), Span::from_nanos(120_162_500));
     }
 
@@ -230,8 +239,9 @@ mod tests {
         assert_eq!(beats(INTERVALS_MAX, HEARTBEAT), calm);
     }
 
-    /// Heartbeats that are late by so much as is drawn, in their order: how often a detector is wrong in a hundred thousand of
-    /// them, and how long it would be silent on average until a death is noticed.
+    /// Feeds a detector 100,000 in-order heartbeats with delays sampled from `late`. Returns the
+    /// number of false suspicions and the mean time in milliseconds that it would take to detect a
+    /// failure.
     fn judged(mut detector: Detector, late: &Distribution) -> (u64, u64) {
         let mut stream = Stream::named(Seed(1), "late");
         let (mut mistakes, mut patience) = (0, 0);
@@ -249,8 +259,9 @@ mod tests {
         (mistakes, patience / COUNT / 1_000)
     }
 
-    /// A timeout is right for one network. Phi is as quick as a short one where messages come like a clock, and makes as few mistakes
-    /// as a long one where they do not.
+    /// A fixed timeout suits only one kind of network. Phi accrual detects failures as quickly as a
+    /// short timeout when messages arrive steadily, and makes as few mistakes as a long timeout
+    /// when they do not.
     #[test]
     fn phi_makes_fewer_mistakes_for_the_same_patience_where_it_matters() {
         let mean = |millis| Distribution::exponential(Span::from_millis(millis)).expect("a mean");
@@ -266,7 +277,7 @@ mod tests {
             mistakes < 150 && patience < 320,
             "{mistakes} in {patience} ms"
         );
-        // Who asks for less is less sure, and quicker.
+        // A lower threshold detects failures sooner but makes more mistakes.
         let (more, less) = judged(phi(3), &busy);
         assert!(more > 1_000 && less < 200, "{more} in {less} ms");
     }

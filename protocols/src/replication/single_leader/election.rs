@@ -1,8 +1,10 @@
-//! Failover by election: the replicas choose their leader, and another when they have not heard of it for a while.
+//! Failover by election. The replicas elect a leader, and elect a new one when it has been silent
+//! for too long.
 //!
-//! A group of *members* elects a leader by majority (Raft: Ongaro and Ousterhout 2014, §5.2; before it Viewstamped
-//! Replication and ZooKeeper's Zab; MongoDB's replica sets elect like this). Each reign has its **epoch**, a number that is
-//! used once: entries, and what leaders say, carry it, and what an earlier epoch says is stale.
+//! A group of *members* elects a leader by majority vote, as in Raft (Ongaro and Ousterhout 2014,
+//! §5.2), its predecessors Viewstamped Replication and ZooKeeper's Zab, and MongoDB's replica sets.
+//! Each leadership term has a unique number, its **epoch**. Log entries and leaders' messages carry
+//! the epoch, and messages from an earlier epoch are stale.
 //!
 //! ```text
 //!   n0 (leads, epoch 1)      n1                       n2
@@ -10,8 +12,8 @@
 //!                            │ silence for a while    │
 //!                            │ epoch 2, votes for     │
 //!                            │ itself: durable        │
-//!                            ├─ vote-request 2 ──────►│ nobody was voted for in 2, and n1's log goes as far
-//!                            │                        │ as its own: the vote is durable
+//!                            ├─ vote-request 2 ──────►│ has not voted in epoch 2, and n1's log is
+//!                            │                        │ up to date: makes its vote durable
 //!                            │◄────────────── vote 2 ─┤
 //!                            │ leads, epoch 2         │
 //!                            ├─ heartbeat 2 ─────────►│ follows n1
@@ -23,60 +25,71 @@
 //!
 //! # Invariants
 //!
-//! 1. A member votes once in an epoch, and says so only when that is durable. Two majorities share a member: so an epoch has
-//!    one leader at most.
-//! 2. A vote goes only to who has a log at least as long, by the epoch of its last entry, then by its place. What a majority
-//!    has durable is in the log of somebody in each other majority: so with acknowledgements by a majority each leader has
-//!    all that was ever acknowledged.
-//! 3. A leader's log is never cut. A follower [joins](Message::Join) the leader of an epoch once in each life: it says how its log
-//!    ends, and the leader answers with what comes after that, or with where to [rewind](Message::Rewind) to. It is
-//!    shipped nothing before.
-//! 4. A member applies only what it knows to be acknowledged. So what readers saw is never taken back, as long as
-//!    acknowledgements need a majority. A new leader knows what was acknowledged before it once an entry of its own epoch
-//!    is: it writes one first of all, and answers no reads before. (Raft §5.4.2 and §8: counting copies of entries of past
-//!    epochs proves nothing.)
-//! 5. With acknowledgements by fewer than a majority an election may lose what was acknowledged, and does so openly: who rewinds
-//!    notes how much it cut off, and makes its state anew where readers may have seen it. What it cut off is thrown away, or
+//! 1. A member votes at most once per epoch, and sends its vote only once it is durable. Any two
+//!    majorities share a member, so an epoch has at most one leader.
+//! 2. A member votes only for a candidate whose log is at least as up to date as its own, comparing
+//!    the last entry's epoch and then its index. An entry that is durable on one majority is in the
+//!    log of some member of every other majority. With majority acknowledgement, every leader
+//!    therefore has all acknowledged entries.
+//! 3. A leader's log is never truncated. In each incarnation, a follower [joins](Message::Join) an
+//!    epoch's leader once, by reporting the end of its log. The leader responds with the following
+//!    entries, or with the point to [rewind](Message::Rewind) to. No entries are shipped to the
+//!    follower before that.
+//! 4. A member applies only entries that it knows to be acknowledged, so nothing that readers saw
+//!    is rolled back as long as acknowledgement requires a majority. A new leader knows which
+//!    earlier entries are acknowledged once an entry of its own epoch is acknowledged. It writes
+//!    such an entry first, and serves no reads until then. (Counting the copies of entries from
+//!    past epochs proves nothing; see Raft §5.4.2 and §8.)
+//! 5. If acknowledgement requires less than a majority, an election can lose acknowledged entries,
+//!    but never silently. A member that rewinds records how many entries it truncated, and rebuilds
+//!    its state if readers may have seen them. The truncated entries are discarded or
 //!    [parked](super::parking).
 //!
-//! # Who stands when
+//! # When a member stands for election
 //!
-//! In a new group one member is told to stand at once, so that it is known who leads first. From then on: who has heard
-//! nothing of a leader for a time drawn anew between one and two timeouts stands for election (later, where a
-//! [detector](super::detector) has seen it silent for long before). A member
-//! that hears its leader grants no vote (Ongaro's thesis, §4.2.3); a leader that has not heard a majority for a timeout steps down, so
-//! that its clients look elsewhere.
+//! In a new group, one member is configured to stand immediately, so that the first leader is
+//! predictable. After that, a member stands when its leader has been silent for a random time
+//! between one and two timeouts, sampled afresh each time. It waits longer if its
+//! [detector](super::detector) has seen long silences before. A member that is in contact with its
+//! leader grants no votes (Ongaro's thesis, §4.2.3). A leader that has had no contact with a
+//! majority for one timeout steps down, so that its clients look for another leader.
 //!
-//! A member may be told that it [must not lead](super::Settings::never_lead). It votes and never stands. As all members it votes for
-//! nobody who lacks what it has; so where it alone has the latest entries, and half of the others are away, nobody is elected until
-//! one of these is back. (MongoDB's members with priority 0.)
+//! A member can be configured so that it [must not lead](super::Settings::never_lead), like a
+//! MongoDB member with priority 0. Such a member votes but never stands for election. Like any
+//! member, it does not vote for a candidate whose log is behind its own. If it is the only member
+//! with the latest entries and half of the other members are unavailable, no leader is elected
+//! until one of them returns.
 //!
-//! # Who comes back
+//! # Members that return after a partition
 //!
-//! A member that was cut off has stood for election again and again, and comes back with a later epoch than all others. Nobody votes for
-//! it; but what its leader says is stale to it, and it says so. The leader leads no more then, and another election follows, though
-//! nothing was wrong with anybody. With [`pre_vote`](Election::pre_vote) a member asks first whether it could win, and begins no epoch
-//! before a majority would vote for it. So who was cut off and comes back unseats nobody (Ongaro's thesis, §9.6):
+//! A partitioned member stands for election repeatedly, and so returns with a higher epoch than all
+//! other members. It gets no votes, but it rejects its leader's messages as stale. The leader then
+//! steps down and another election follows, although no node has failed. With
+//! [`pre_vote`](Election::pre_vote), a member first asks whether it could win, and starts a new
+//! epoch only if a majority would vote for it. A returning member then does not depose the leader
+//! (Ongaro's thesis, §9.6):
 //!
 //! ```text
 //!   n0 (leads, epoch 1)      n1                       n2
 //!     │                      │                        │ cut off: silence for a while
-//!     │                      │   ╳◄─ pre-vote-request 2 ┤ again and again, in epoch 1 still
-//!     │                      │                        │ the network is whole again
+//!     │                      │   ╳◄─ pre-vote-request 2 ┤ repeatedly, still in epoch 1
+//!     │                      │                        │ the partition heals
 //!     │                      │◄── pre-vote-request 2 ─┤
-//!     │                      │ hears n0: no answer    │
+//!     │                      │ follows n0: no reply   │
 //!     ├─ heartbeat 1 ────────┼───────────────────────►│ follows n0, as before
 //! ```
 //!
-//! A failover takes a message there and back longer. (etcd's `--pre-vote`. As here, openraft leaves it off by default.)
+//! Pre-vote adds one round trip to a failover. It corresponds to etcd's `--pre-vote`, and is off by
+//! default both here and in openraft.
 //!
-//! # What real systems do and this does not
+//! # Differences from real systems
 //!
-//! - Unless it is told to [make sure](super::reads), a leader that was cut off serves reads until it steps down, and may be out of
-//!   date for so long.
-//! - A member whose log was cut at its front, and which would have to take back what it has applied, waits for a copy of the leader's
-//!   state and answers meanwhile from what it has.
-//! - Members never join or leave the group: one that is away for good still counts when a majority is asked for.
+//! - Unless it is configured to [confirm its leadership](super::reads), a partitioned leader serves
+//!   possibly stale reads until it steps down.
+//! - If a member must roll back applied entries but the front of its log has been dropped, it waits
+//!   for a copy of the leader's state. In the meantime, it serves reads from its old state.
+//! - Members never join or leave the group. A member that is permanently gone still counts towards
+//!   the size of a majority.
 
 use std::collections::BTreeSet;
 
@@ -96,7 +109,7 @@ use crate::replication::log::{Epoch, Framing, LogIndex};
 pub use super::options::Election;
 
 impl Replica {
-    /// A member begins without a leader, and waits for one.
+    /// Boots a member, which starts without a leader and waits for one.
     pub(super) fn boot_member(mut core: Core, mut member: Member, cx: &mut Cx<'_>) -> Self {
         core.log.set_framing(Framing::Single);
         core.config.epoch = member.reign.epoch();
@@ -112,13 +125,13 @@ impl Replica {
         replica
     }
 
-    /// Waits for the leader of an epoch that it has heard of.
+    /// Gives up the current role and waits for the leader of `epoch`.
     pub(super) fn wait_for_leader(&mut self, epoch: Epoch, cx: &mut Cx<'_>) {
         self.leave(epoch, cx);
         self.role = Role::Unled(Unled::default());
     }
 
-    /// Whatever role it had before, it has no more.
+    /// Gives up the current role, stepping down if this replica is the leader.
     pub(super) fn leave(&mut self, epoch: Epoch, cx: &mut Cx<'_>) {
         self.core.config.epoch = epoch;
         if let Role::Leader(leader) = &mut self.role {
@@ -130,7 +143,7 @@ impl Replica {
         member.watch(cx);
     }
 
-    /// Another member says something of elections and epochs.
+    /// Handles another member's message about elections or epochs.
     pub(super) fn on_member_message(
         &mut self,
         from: NodeId,
@@ -167,7 +180,7 @@ impl Replica {
         }
     }
 
-    /// It is time to look how long the leader has been silent.
+    /// Handles the election timer by checking how long the leader has been silent.
     pub(super) fn on_election_due(&mut self, cx: &mut Cx<'_>) -> Handled {
         let member = self.member.as_mut().expect("only members set this timer");
         member.timer = None;
@@ -184,7 +197,8 @@ impl Replica {
         }
     }
 
-    /// Asks whether it could win. Until a majority says so it stays what it is, and in its epoch.
+    /// Asks the other members whether they would vote for this member. This member's role and epoch
+    /// stay unchanged until a majority agrees.
     fn request_pre_votes(&mut self, cx: &mut Cx<'_>) -> Handled {
         let me = cx.node();
         let member = self.member.as_mut().expect("only members stand");
@@ -199,13 +213,14 @@ impl Replica {
             };
             cx.send(*peer, request);
         }
-        // It has heard of no leader, and must not tell others that it has: so it looks again as if it had just begun to wait.
+        // Restart the timer without recording contact with a leader, because this member must not
+        // behave as if it had a leader.
         member.watch_since(Some(cx.clock()), cx);
         member.pre_votes.clear();
         self.on_pre_vote(me, epoch, cx)
     }
 
-    /// Somebody asks whether this member would vote for it.
+    /// Handles another member's pre-vote request.
     fn on_pre_vote_request(
         &mut self,
         from: NodeId,
@@ -215,7 +230,8 @@ impl Replica {
     ) {
         let member = self.member.as_ref().expect("only members are asked");
         let known = member.reign.epoch();
-        // In an epoch that is past, or in which it has voted, nobody can win any more.
+        // The candidate cannot win an election in a past epoch, or in an epoch in which this member
+        // has already voted.
         let is_over = epoch < known || (epoch == known && member.reign.voted_for().is_some());
         if is_over {
             cx.send(from, Message::Outdated { epoch: known });
@@ -227,10 +243,11 @@ impl Replica {
         }
     }
 
-    /// Somebody would vote for this member, or it would itself.
+    /// Records a pre-vote for this member, including the one that it casts for itself.
     fn on_pre_vote(&mut self, by: NodeId, epoch: Epoch, cx: &mut Cx<'_>) -> Handled {
         let member = self.member.as_mut().expect("only members are backed");
-        // It leads, has heard a leader since it asked, or has asked for a later epoch.
+        // The pre-vote is stale if this member has since become leader, heard from a leader or
+        // moved to a later epoch.
         let is_stale = matches!(self.role, Role::Leader(_))
             || member.is_led(cx)
             || epoch != member.reign.epoch().next();
@@ -244,7 +261,8 @@ impl Replica {
         }
     }
 
-    /// Whether it has a leader, or has given its word to one, and so would vote for nobody.
+    /// Returns whether this member has a leader or is bound by a lease, and so would not vote for
+    /// any candidate.
     fn has_leader(&self, cx: &Cx<'_>) -> bool {
         let member = self.member.as_ref().expect("only members vote");
         let is_led = match &self.role {
@@ -254,18 +272,20 @@ impl Replica {
             Role::Follower(_) => member.is_led(cx),
             Role::Unled(_) => false,
         };
-        // A leader that hands over has given its lease up, and the word with it.
+        // The lease does not block a handover, because a leader that hands over has given up its
+        // lease.
         is_led || member.is_bound_by_lease(cx)
     }
 
-    /// Whether its log goes further than one that ends like this.
+    /// Returns whether this member's log is more up to date than a log with the given last entry.
     fn is_ahead_of(&self, (last, last_epoch): (LogIndex, Epoch)) -> bool {
         let log = &self.core.log;
         let is_ahead = (last_epoch, last) < (log.last_epoch(), log.written());
         is_ahead && self.core.config.settings.planted != Planted::VoteForAnybody
     }
 
-    /// Stands for election in the next epoch, as the leader of this one wants it, or since there is none.
+    /// Stands for election in the next epoch, either at the current leader's request
+    /// (`is_successor`) or because there is no leader.
     pub(super) fn stand(&mut self, is_successor: bool, cx: &mut Cx<'_>) -> Handled {
         let me = cx.node();
         let member = self.member.as_mut().expect("only members stand");
@@ -299,7 +319,7 @@ impl Replica {
         self.count_votes(cx)
     }
 
-    /// Somebody stands for election.
+    /// Handles a candidate's vote request.
     fn on_vote_request(
         &mut self,
         from: NodeId,
@@ -347,7 +367,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Somebody votes for this member.
+    /// Handles a vote for this member.
     fn on_vote(&mut self, from: NodeId, epoch: Epoch, cx: &mut Cx<'_>) -> Handled {
         if let Role::Unled(Unled {
             votes: Some(votes), ..
@@ -384,7 +404,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Somebody knows of a later epoch.
+    /// Handles a notice that another node knows of a later epoch.
     pub(super) fn on_outdated(&mut self, epoch: Epoch, cx: &mut Cx<'_>) -> Handled {
         let member = self.member.as_mut().expect("only members are told");
         if epoch > member.reign.epoch() {
@@ -394,7 +414,7 @@ impl Replica {
         Ok(())
     }
 
-    /// A leader that is heard by no majority leads nobody.
+    /// Steps down if this replica is the leader and has lost contact with a majority.
     pub(super) fn step_down_if_alone(&mut self, cx: &mut Cx<'_>) {
         let Some(member) = &mut self.member else {
             return;

@@ -1,4 +1,4 @@
-//! The files of a replica's log and engine: how they are opened, wiped, and replaced by a copy.
+//! Opening and wiping the files of a replica's log and engine, and replacing them with a copy.
 
 use seedbed_sim::Disk;
 
@@ -10,8 +10,8 @@ use crate::replication::log::{LogIndex, ReplicatedLog, is_file_of_log};
 use crate::replication::state::State;
 use crate::storage::EngineError;
 
-/// Removes the files of the engine, and all others that `is_kept` does not speak for: but not what a member must not forget,
-/// no copies of another's state, and nothing that is parked.
+/// Removes the engine's files and any other files for which `is_kept` returns `false`. A member's
+/// epoch and vote, copies of another replica's state, and parked writes are always kept.
 pub(super) fn wipe(disk: &mut dyn Disk, is_kept: impl Fn(&str) -> bool) -> Result<(), EngineError> {
     for name in disk.list()? {
         let is_spared = name == reign::FILE_NAME || name == parking::FILE_NAME;
@@ -23,7 +23,7 @@ pub(super) fn wipe(disk: &mut dyn Disk, is_kept: impl Fn(&str) -> bool) -> Resul
     Ok(())
 }
 
-/// Brings to its end what a crash has left of putting a copy in its place.
+/// Finishes installing a copy if a crash interrupted the installation.
 pub(super) fn finish_copy(config: &ReplicaConfig, disk: &mut dyn Disk) -> Result<(), EngineError> {
     if config.settings.retention.drops()
         && config.settings.planted != Planted::ForgetHalfCopy
@@ -34,7 +34,8 @@ pub(super) fn finish_copy(config: &ReplicaConfig, disk: &mut dyn Disk) -> Result
     Ok(())
 }
 
-/// Puts a copy in the place of the log and the engine. A crash at any moment lets it begin again.
+/// Replaces the log and the engine with a copy. The installation can be restarted after a crash at
+/// any point.
 pub(super) fn put_in_place(
     config: &ReplicaConfig,
     mut copy: Copy,
@@ -48,7 +49,8 @@ pub(super) fn put_in_place(
     Ok((log, state))
 }
 
-/// Opens the state: from the engine, or from the copy that an engine in memory needs at each start.
+/// Opens the replica's state from the engine. An in-memory engine is instead loaded from the stored
+/// copy, if there is one, at every start.
 pub(super) fn open_state(
     config: &ReplicaConfig,
     disk: &mut dyn Disk,

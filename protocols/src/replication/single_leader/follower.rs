@@ -1,4 +1,4 @@
-//! A follower: appends what it is sent, in order, makes it durable, and applies it.
+//! The follower, which appends received entries in order, makes them durable and applies them.
 
 use seedbed_sim::{LocalInstant, NodeId};
 
@@ -13,44 +13,46 @@ use super::{Cx, Handled};
 use crate::replication::copy::Copy;
 use crate::replication::log::{Entries, Epoch, Limit, LogIndex};
 
-/// What a follower keeps besides its log and state.
+/// A follower's data, apart from its log and applied state.
 #[derive(Clone, Debug)]
 pub(super) struct Follower {
     leader: NodeId,
-    /// The latest reign it has heard of.
+    /// The latest epoch that the follower has seen.
     epoch: Epoch,
     pub(super) sync_state: SyncState,
-    /// What has come of a copy of the leader's state, where the follower takes one.
+    /// The parts of the leader's state received so far, while a copy is in progress.
     pub(super) copy: Option<Box<Copy>>,
-    /// What it keeps for those that follow it in turn.
+    /// The state for relaying entries to this follower's own followers.
     pub(super) relay: Relay,
-    /// Where it follows another follower, and may leave that one.
+    /// The monitor for the upstream replica. It is present only if the upstream is another follower
+    /// and this follower is allowed to switch away from it.
     pub(super) watch: Option<Watch>,
-    /// Its log goes as far as it goes together with its leader's. So it is where the leader never changes; an elected leader
-    /// says so.
+    /// Whether the follower's log is known to be a prefix of its leader's log. This is always true
+    /// with a fixed leader, whereas an elected leader must first confirm that the logs match.
     is_joined: bool,
-    /// With a planted bug: the next entry is never applied.
+    /// The entry that is never applied. Used for a planted bug.
     skips: Option<LogIndex>,
-    /// Where it does not apply at once what is durable.
+    /// The applier, if durable entries are not applied immediately.
     applier: Option<Box<Applier>>,
 }
 
-/// How far a follower is in step with its leader.
+/// The state of a follower's synchronisation with its leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum SyncState {
-    /// It lacks nothing but what is on its way.
+    /// The follower lacks only entries that are in flight.
     InSync,
-    /// It has asked for what it lacks after an entry.
+    /// The follower has requested the entries after `after`.
     Requested { after: LogIndex, at: LocalInstant },
-    /// It is being sent what it was found to lack.
+    /// The follower is receiving the entries that it was missing.
     CatchingUp { to: LogIndex },
-    /// It takes a copy, since no log can bring it up; it has heard of it, or asked for it, at this time.
+    /// The follower is receiving a copy, because it cannot catch up from any log. `at` is the last
+    /// time that it requested the copy or received a part.
     TakingCopy { at: LocalInstant },
 }
 
 impl Follower {
-    /// Says how much it has, so that the leader goes on from there. One with an empty log has nothing to say: if it has
-    /// missed anything, it will find out.
+    /// Boots a follower and reports the end of its log, so that the leader resumes from there. A
+    /// follower with an empty log sends nothing, and detects any missed entries later.
     pub(super) fn boot(core: &Core, leader: NodeId, cx: &mut Cx<'_>) -> Self {
         let mut follower = Self {
             leader,
@@ -69,7 +71,7 @@ impl Follower {
         follower
     }
 
-    /// Follows an elected leader, and says how its log ends.
+    /// Starts following an elected leader, and reports the end of the log to it.
     pub(super) fn join(core: &Core, leader: NodeId, cx: &mut Cx<'_>) -> Self {
         let mut follower = Self {
             leader,
@@ -86,24 +88,25 @@ impl Follower {
         follower
     }
 
-    /// Its log has been cut, and it says again how it ends.
+    /// Reports the end of the log again after the log has been truncated.
     pub(super) fn join_again(&mut self, core: &Core, cx: &mut Cx<'_>) {
-        // What was planned may have been cut off.
+        // The entries that the applier had scheduled may have been truncated.
         self.applier = Applier::new(core);
         self.ask(core, cx);
     }
 
-    /// Whom it follows.
+    /// Returns the replica that this follower follows.
     pub(super) fn leader(&self) -> NodeId {
         self.leader
     }
 
-    /// It follows another from here on.
+    /// Switches to following `leader`.
     pub(super) fn set_leader(&mut self, leader: NodeId) {
         self.leader = leader;
     }
 
-    /// Whom it follows says something, or another that it might follow.
+    /// Handles a message from the upstream replica, or from another replica that this follower
+    /// might follow.
     pub(super) fn on_message(
         &mut self,
         core: &mut Core,
@@ -131,7 +134,7 @@ impl Follower {
         }
     }
 
-    /// The leader ships entries. `end` is how far its own log is durable.
+    /// Handles entries shipped by the leader. `end` is the last durable entry in the leader's log.
     fn on_append(
         &mut self,
         core: &mut Core,
@@ -144,18 +147,19 @@ impl Follower {
         }
         let written = core.log.written();
         let (first, last) = (entries.first(), entries.last());
-        // A repetition: sent again since an answer was lost or late. The leader is told where this follower stands.
+        // These entries were resent because a response was lost or late, so report this follower's
+        // position again.
         if last <= written {
             cx.note(Note::IgnoredRepeatedEntries { last });
             self.acknowledge(core, cx);
             self.confirm(core, Level::Applied, core.state.applied(), cx);
             return Ok(());
         }
-        // A gap: what comes between was lost, or is still on its way behind this.
+        // There is a gap. The missing entries were lost or have been overtaken.
         if first > written.next() {
             return self.ask_unless_asked(core, cx);
         }
-        // What overlaps is here already; entries never change.
+        // Overlapping entries can be skipped, because entries never change.
         let entries = entries.part(written.next(), Limit::NONE);
         self.is_joined = true;
         self.is_sent(core, entries.first(), end.max(last), cx);
@@ -170,10 +174,11 @@ impl Follower {
         Ok(())
     }
 
-    /// What it asked for begins to come.
+    /// Updates the sync state when the requested entries start to arrive.
     fn is_sent(&mut self, core: &Core, first: LogIndex, end: LogIndex, cx: &mut Cx<'_>) {
         if let SyncState::TakingCopy { .. } = self.sync_state {
-            // There is a log after all. If it does not go on, the copy does: what has come of it is on the disk.
+            // The entries are available from a log after all. If they stop arriving, the copy can
+            // resume from the parts already on disk.
             (self.sync_state, self.copy) = (SyncState::InSync, None);
         }
         if !matches!(self.sync_state, SyncState::Requested { .. }) {
@@ -187,8 +192,8 @@ impl Follower {
         }
     }
 
-    /// The leader has had nothing to send for a while, takes this follower to have everything up to `shipped`, and its
-    /// own log is durable up to `end`.
+    /// Handles a heartbeat from an idle leader. The leader assumes that this follower has all
+    /// entries up to `shipped`, and its own log is durable up to `end`.
     fn on_heartbeat(
         &mut self,
         core: &mut Core,
@@ -202,8 +207,8 @@ impl Follower {
         if shipped > core.log.written() {
             return self.ask_unless_asked(core, cx);
         }
-        // An elected leader takes nothing to have been sent before a follower has joined. So where it says that nothing was,
-        // a join may have been lost.
+        // An elected leader does not count any entries as shipped until the follower has joined, so
+        // if `shipped` is zero, the join request may have been lost.
         self.is_joined |= shipped == core.log.written() && shipped > LogIndex::ZERO;
         if !self.is_joined {
             return self.ask_unless_asked(core, cx);
@@ -213,15 +218,17 @@ impl Follower {
         if lacks_nothing && matches!(self.sync_state, SyncState::Requested { .. }) {
             self.sync_state = SyncState::InSync;
         }
-        // The answer tells a leader that has restarted where to go on, and makes good for lost acknowledgements.
+        // The response tells a restarted leader where to resume, and makes up for lost
+        // acknowledgements.
         self.acknowledge(core, cx);
         self.confirm(core, Level::Applied, core.state.applied(), cx);
         Ok(())
     }
 
-    /// More of the log is durable: the leader is told, and what is new is applied.
+    /// Handles newly durable entries by acknowledging them to the leader and applying them.
     ///
-    /// Only what is durable here is applied, so that what a client has read from this follower is there after its crash.
+    /// Only locally durable entries are applied, so that anything a client has read from this
+    /// follower survives if the follower crashes.
     pub(super) fn on_durable(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         self.acknowledge(core, cx);
         if let Some(skipped) = self.skips.take_if(|skipped| *skipped <= core.log.durable()) {
@@ -239,7 +246,7 @@ impl Follower {
         Ok(core.cut_log(&mut self.relay.slots, copies, cx)?)
     }
 
-    /// Applies what may be applied, or sees to it that it will be; unless somebody reads for long who can't have that.
+    /// Applies or schedules the eligible entries, unless a long read is blocking them.
     pub(super) fn apply(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         if core.holds_apply(cx) {
             return Ok(());
@@ -253,7 +260,7 @@ impl Follower {
         Ok(())
     }
 
-    /// Something is due that was not applied at once.
+    /// Handles the timer for applying entries that were deferred.
     pub(super) fn on_apply_due(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         if let Some(applier) = &mut self.applier {
             applier.wakes();
@@ -261,7 +268,8 @@ impl Follower {
         self.apply(core, cx)
     }
 
-    /// The leader has acknowledged everything up to `end`: a member may apply it.
+    /// Records that the leader has acknowledged all entries up to `end`, which allows a member to
+    /// apply them.
     fn hears_commit(&mut self, core: &mut Core, end: LogIndex, cx: &mut Cx<'_>) -> Handled {
         if core.is_member() && self.is_joined && end > core.committed {
             core.committed = end;
@@ -270,7 +278,8 @@ impl Follower {
         Ok(())
     }
 
-    /// What an earlier reign says is stale, and a later one is heard of.
+    /// Returns whether a message from `epoch` is stale. Adopts `epoch` if it is later than the
+    /// known epoch.
     pub(super) fn is_stale(&mut self, epoch: Epoch, cx: &mut Cx<'_>) -> bool {
         if epoch < self.epoch {
             cx.note(Note::IgnoredStaleLeader { epoch });
@@ -280,8 +289,9 @@ impl Follower {
         false
     }
 
-    /// Says how far it is, as far as it is in order. What it had before it joined an elected leader may be something else than what the
-    /// leader has in the same place.
+    /// Reports the last durable entry to the leader. Does nothing until the follower has joined an
+    /// elected leader, because its entries may differ from the leader's entries at the same
+    /// indexes.
     fn acknowledge(&self, core: &Core, cx: &mut Cx<'_>) {
         if !self.is_joined {
             return;
@@ -298,7 +308,7 @@ impl Follower {
         cx.send(self.leader, message);
     }
 
-    /// Tells a leader that waits for this level that it is reached.
+    /// Reports that `index` has reached `level`, if the leader waits for that level.
     fn confirm(&self, core: &Core, level: Level, index: LogIndex, cx: &mut Cx<'_>) {
         let acknowledgement = &core.config.acknowledgement;
         let is_waited_for = acknowledgement.level == level && acknowledgement.wait != Wait::Nobody;
@@ -315,8 +325,8 @@ impl Follower {
         }
     }
 
-    /// Asks for what is missing, unless it was asked for a short while ago: the answer may be on its way behind a long
-    /// queue of what can't be used.
+    /// Requests the missing entries, unless they were requested recently. The response may be
+    /// queued behind many unusable messages.
     fn ask_unless_asked(&mut self, core: &Core, cx: &mut Cx<'_>) -> Handled {
         match self.sync_state {
             SyncState::Requested { after, at }
@@ -350,7 +360,7 @@ impl Follower {
         cx.send(self.leader, message);
     }
 
-    /// One short line on what it is doing.
+    /// Returns a short status line.
     pub(super) fn doing(&self, core: &Core) -> String {
         match self.sync_state {
             SyncState::InSync => match &self.applier {

@@ -1,4 +1,5 @@
-//! What a replica does with what a leader says: it notices a new one, follows it, and cuts off what that one does not have.
+//! A replica's handling of leaders' messages. The replica detects a new leader, follows it, and
+//! truncates any entries that the leader lacks.
 
 use seedbed_sim::{Halt, NodeId};
 
@@ -11,7 +12,7 @@ use super::{Cx, Handled};
 use crate::replication::log::{Epoch, LogIndex};
 
 impl Replica {
-    /// A leader says something, or a follower that ships its log on.
+    /// Handles a message from a leader, or from a follower that relays its log.
     pub(super) fn on_leader_message(
         &mut self,
         from: NodeId,
@@ -39,13 +40,14 @@ impl Replica {
             (message, Role::Follower(follower)) => {
                 follower.on_message(&mut self.core, from, message, cx)
             }
-            // It was meant for a replica that had this node before.
+            // The message was meant for a replica that previously ran on this node.
             (_, Role::Leader(_)) => Ok(()),
             (_, Role::Unled(_)) => unreachable!("who hears a leader follows it"),
         }
     }
 
-    /// Looks at whose reign a message is of. `false`: it is stale, and nothing more is to be done with it.
+    /// Checks the epoch of a leader's message. Returns `false` if the message is stale and must be
+    /// ignored.
     fn accepts_leader(
         &mut self,
         from: NodeId,
@@ -86,7 +88,8 @@ impl Replica {
         Ok(true)
     }
 
-    /// Follows the leader of an epoch from here on, and says how its log ends.
+    /// Starts following the leader of `epoch`, and reports the end of this replica's log to that
+    /// leader.
     fn follow(&mut self, leader: NodeId, epoch: Epoch, cx: &mut Cx<'_>) {
         self.leave(epoch, cx);
         cx.note(Note::Follows { leader, epoch });
@@ -94,7 +97,7 @@ impl Replica {
         self.redirect_kept(leader, cx);
     }
 
-    /// The leader of this epoch says that this log goes wrong after an entry.
+    /// Handles the current leader's notice that this replica's log diverges after some entry.
     fn on_rewind(
         &mut self,
         (have, have_epoch): (LogIndex, Epoch),
@@ -102,7 +105,8 @@ impl Replica {
         cx: &mut Cx<'_>,
     ) -> Handled {
         let core = &mut self.core;
-        // An answer to a join that another has overtaken must not cut what has come since.
+        // A response to a superseded join request must not truncate entries that have arrived since
+        // that request.
         if (core.log.written(), core.log.last_epoch()) != (have, have_epoch) {
             return Ok(());
         }
@@ -114,7 +118,8 @@ impl Replica {
         let to = end.min(own_end).min(have);
         let entries = have.since(to);
         let takes_back = core.state.applied() > to;
-        // Where it has dropped what it would need for that, it stays as it is until a copy takes the place of all it has.
+        // If the entries needed to rewind have been dropped, the replica stays unchanged until a
+        // copy replaces all of its data.
         if to < core.log.before().index || (takes_back && !core.can_rebuild(to)) {
             let lost = core.writes_to_park(to, cx.disk())?;
             core.park(&lost, cx)?;

@@ -1,32 +1,37 @@
-//! Planned switchover: a leader hands over to a follower, and nothing that was acknowledged is lost.
+//! Planned switchover, in which a leader hands over to a follower without losing any acknowledged
+//! write.
 //!
-//! A machine is to be replaced, or the leader to move to another site. Nobody need be taken for dead, then, and nothing guessed:
+//! A switchover is used to replace a machine or to move the leader to another site. No node has to
+//! be presumed dead, so no guesswork is involved:
 //!
 //! ```text
 //!   client          n0 (leads, epoch 1)      n1                       the others, or the arbiter
-//!     │                │ it is time            │                        │
-//!     ├─ put x ───────►│ keeps it              │                        │
+//!     │                │ switchover is due     │                        │
+//!     ├─ put x ───────►│ holds the write       │                        │
 //!     │                ├─ append … 17 ────────►│                        │
 //!     │                │◄───── append-ok 17 ───┤                        │
 //!     │                │ n1 and a majority     │                        │
 //!     │                │ have everything:      │                        │
-//!     │                │ leads no more         │                        │
+//!     │                │ steps down            │                        │
 //!     │                ├─ hand-over ──────────►│ stands, epoch 2        │
-//!     │                │                       ├─ succeed 2 ───────────►│ votes, though it has heard n0
+//!     │                │                       ├─ succeed 2 ───────────►│ votes, despite recent contact with n0
 //!     │                │                       │◄───────────────── vote ┤
 //!     │                │◄─────── heartbeat 2 ──┤                        │
 //!     │◄─ ask n1 ──────┤                       │                        │
 //! ```
 //!
-//! Where an [arbiter](super::arbiter) decides who leads, `hand-over` goes there, and it appoints the follower as soon as that has
-//! said how its log ends.
+//! If an [arbiter](super::arbiter) chooses the leader, `hand-over` is sent to the arbiter instead.
+//! The arbiter appoints the follower as soon as the follower has reported the end of its log.
 //!
-//! The leader leads no more **before** it tells anybody. If what it says is lost, or the follower dies, there is no leader until
-//! silence calls another; and since a majority has everything, that one has it too. If the follower does not catch up in
-//! [`HEARTBEATS_MAX`] heartbeats, the leader goes on, and does what it has kept: nobody knows of it but its clients.
+//! The leader steps down **before** it notifies any other node. If its message is lost or the
+//! follower dies, there is no leader until a timeout triggers a failover. Because a majority has
+//! every entry, the next leader has them too. If the follower does not catch up within
+//! [`HEARTBEATS_MAX`] heartbeats, the leader carries on and executes the requests that it held
+//! back. Only its clients notice the attempt.
 //!
-//! (Raft's leadership transfer: Ongaro's thesis, §3.10. MongoDB's `replSetStepDown` waits up to 10 s for a secondary to catch up;
-//! Patroni's switchover stops PostgreSQL, which ships all of its log first.)
+//! This is Raft's leadership transfer (Ongaro's thesis, §3.10). MongoDB's `replSetStepDown` waits
+//! up to 10 s for a secondary to catch up. Patroni's switchover stops PostgreSQL, which first ships
+//! all of its log.
 
 use seedbed_sim::{LocalInstant, NodeId, Reason, TimerHandle};
 
@@ -40,23 +45,25 @@ use crate::replication::log::Epoch;
 
 pub use super::options::Switchover;
 
-/// How long the follower may take to catch up.
+/// The time allowed for the follower to catch up, in heartbeat intervals.
 pub const HEARTBEATS_MAX: u64 = 10;
 
-/// How many requests are kept meanwhile, at the most; more are refused.
+/// The maximum number of requests that are held back during a handover. Further requests are
+/// rejected.
 pub const KEPT_MAX: usize = 4096;
 
-/// What a replica keeps that hands over, until somebody else leads.
+/// The state of a handover in progress, kept until another replica leads.
 #[derive(Clone, Debug)]
 pub(super) struct Handover {
     to: NodeId,
-    /// What clients have asked since.
+    /// The client requests that have been held back since the handover began.
     kept: Vec<(NodeId, Message)>,
     gives_up: TimerHandle,
 }
 
 impl Replica {
-    /// Sets a timer for each switchover that is to come: a restart forgets timers, and no clock.
+    /// Sets a timer for each future switchover. A restart clears timers but does not reset the
+    /// clock.
     pub(super) fn plan_switchovers(&self, cx: &mut Cx<'_>) {
         let now = cx.clock().since(LocalInstant::ZERO);
         for switchover in &*self.core.config.settings.switchovers {
@@ -67,7 +74,7 @@ impl Replica {
         }
     }
 
-    /// It is time for another to lead. Only the leader has something to do.
+    /// Handles the switchover timer. Only the leader acts on it.
     pub(super) fn on_switchover(&mut self, to: NodeId, cx: &mut Cx<'_>) -> Handled {
         let leads = matches!(self.role, Role::Leader(_));
         if !leads || to == cx.node() {
@@ -90,7 +97,8 @@ impl Replica {
         Ok(())
     }
 
-    /// Keeps what a client asks while it hands over; whether it did. As long as it leads it answers reads.
+    /// Holds back a client's request during a handover, and returns whether the request was
+    /// intercepted. Reads are still served while this replica leads.
     pub(super) fn keeps(&mut self, from: NodeId, message: &Message, cx: &mut Cx<'_>) -> bool {
         let leads = matches!(self.role, Role::Leader(_));
         let handover = self.member.as_mut().and_then(|it| it.handover.as_mut());
@@ -109,7 +117,7 @@ impl Replica {
         true
     }
 
-    /// Hands over once the follower, and a majority, have everything.
+    /// Hands over once the follower and a majority have all entries.
     pub(super) fn hand_over_if_done(&mut self, cx: &mut Cx<'_>) {
         let Some(member) = &self.member else {
             return;
@@ -123,7 +131,7 @@ impl Replica {
             return;
         }
         cx.cancel_timer(gives_up);
-        // It gives the other one time to begin before it stands itself.
+        // Give the successor time to take over before this replica itself stands for election.
         let member = self.member.as_mut().expect("it was just there");
         member.hears(cx);
         let epoch = self.core.config.epoch;
@@ -132,9 +140,10 @@ impl Replica {
         cx.send(receiver, Message::HandOver { epoch, to });
     }
 
-    /// The follower has not caught up. The leader goes on, as if nothing had been.
+    /// Abandons a handover whose follower has not caught up. The leader resumes normal operation.
     pub(super) fn on_give_up_handover(&mut self, cx: &mut Cx<'_>) -> Handled {
-        // Somebody else may have come to lead meanwhile, and then clients are told so.
+        // Another replica may have become leader in the meantime, in which case clients are
+        // redirected to it.
         if !matches!(self.role, Role::Leader(_)) {
             return Ok(());
         }
@@ -149,7 +158,8 @@ impl Replica {
         Ok(())
     }
 
-    /// Somebody leads: clients are sent there with what was kept. (Whoever leads again itself lets them ask again.)
+    /// Redirects the held requests to the new leader. If this replica becomes leader again instead,
+    /// the requests are dropped and the clients retry.
     pub(super) fn redirect_kept(&mut self, leader: NodeId, cx: &mut Cx<'_>) {
         let member = self.member.as_mut().expect("only members change roles");
         let Some(handover) = member.handover.take() else {
@@ -164,10 +174,11 @@ impl Replica {
         }
     }
 
-    /// The leader of this epoch wants this replica to lead in the next.
+    /// Handles the current leader's request for this replica to take over as leader in the next
+    /// epoch.
     pub(super) fn on_hand_over(&mut self, from: NodeId, epoch: Epoch, cx: &mut Cx<'_>) -> Handled {
         let follows = matches!(&self.role, Role::Follower(it) if it.leader() == from);
-        // Another epoch has begun since.
+        // Ignore the request if another epoch has begun since it was sent.
         if !follows || epoch != self.core.config.epoch {
             return Ok(());
         }

@@ -1,17 +1,18 @@
-//! How far behind a replica is, as far as an [arbiter](super::arbiter) can know it.
+//! An [arbiter](super::arbiter)'s estimate of how far a replica lags behind.
 //!
-//! With each sign of life the leader says how far it has acknowledged. So when it is gone, the arbiter knows since when there has been
-//! something that a replica lacks:
+//! Each heartbeat from the leader includes its last acknowledged entry. When the leader fails, the
+//! arbiter therefore knows for how long a replica has lacked an acknowledged entry:
 //!
 //! ```text
-//!   signs of life      ●───────●───────●───────●───────●       ╳
+//!   heartbeats         ●───────●───────●───────●───────●       ╳
 //!   acknowledged up to 12      12      15      15      17
-//!   a log that ends with 12                ◄───────────────►     is so far behind
-//!   a log that ends with 17                                      is not behind
+//!   a log that ends with 12                ◄───────────────►     lags by this much
+//!   a log that ends with 17                                      does not lag
 //! ```
 //!
-//! All of that is by the arbiter's own clock, as exact as a heartbeat. What was acknowledged after the last sign of life nobody can tell
-//! it. (Patroni's `maximum_lag_on_failover` compares a replica with the position that its leader has last written down, in bytes.)
+//! All times come from the arbiter's own clock, and are accurate to one heartbeat. The arbiter
+//! cannot know what was acknowledged after the last heartbeat. (Patroni's `maximum_lag_on_failover`
+//! compares a replica's position with the last position that its leader recorded, in bytes.)
 
 use std::collections::VecDeque;
 
@@ -20,18 +21,21 @@ use seedbed_sim::{LocalInstant, Span};
 use super::candidates::LogEnd;
 use crate::replication::log::LogIndex;
 
-/// Into so many parts the greatest lag is divided: what comes within one of them is remembered as one position, with the time of the
-/// first. So few are remembered, and who is at the bound is rather taken to be beyond it.
+/// The number of intervals into which the maximum lag is divided. Positions reported within one
+/// interval are stored as a single position with the earliest time. This bounds memory use, but a
+/// replica whose lag is close to the limit may be treated as exceeding it.
 const PARTS: u64 = 512;
 
-/// How far leaders had acknowledged, and when.
+/// A record of the positions that leaders have acknowledged, with the time at which each was
+/// reported.
 #[derive(Clone, Debug, Default)]
 pub(super) struct KnownPositions {
-    /// When it was first heard that so much was acknowledged, oldest first; `None`: perhaps long before the arbiter has started.
+    /// Each acknowledged position with the time at which it was first reported, oldest first. The
+    /// time is `None` if the position may date from long before the arbiter started.
     positions: VecDeque<(Option<LocalInstant>, LogEnd)>,
-    /// The last sign of life.
+    /// The time of the last heartbeat.
     heard_at: Option<LocalInstant>,
-    /// Others may have led before this arbiter has started.
+    /// Whether there may have been leaders before this arbiter started.
     has_forgotten: bool,
 }
 
@@ -43,7 +47,7 @@ impl KnownPositions {
         }
     }
 
-    /// A leader says that everything up to this entry is acknowledged.
+    /// Records a leader's report that all entries up to `position` are acknowledged.
     pub(super) fn hears(&mut self, position: LogEnd, lag_max: Span, now: LocalInstant) {
         self.heard_at = Some(now);
         let is_news = self.positions.back().is_none_or(|(_, it)| *it < position);
@@ -57,7 +61,8 @@ impl KnownPositions {
             *last = position;
             return;
         }
-        // Who lacks the second of two that are older than the bound is behind it, whether it has the first or not.
+        // If the two oldest positions are both older than the limit, the first is redundant,
+        // because a replica that lacks the second is already too far behind.
         let is_old = |at: &Option<LocalInstant>| at.is_none_or(|at| now.since(at) > lag_max);
         while self.positions.get(1).is_some_and(|(at, _)| is_old(at)) {
             self.positions.pop_front();
@@ -67,7 +72,8 @@ impl KnownPositions {
         self.positions.push_back((since, position));
     }
 
-    /// Whether a log that ends like this is no further behind the last sign of life.
+    /// Returns whether a log that ends at `end` lagged by at most `lag_max` at the time of the last
+    /// heartbeat.
     pub(super) fn is_within(&self, lag_max: Span, end: LogEnd) -> bool {
         let Some(heard_at) = self.heard_at else {
             return !self.has_forgotten;
@@ -92,7 +98,8 @@ mod tests {
         (Epoch(epoch), LogIndex(index))
     }
 
-    /// What is known of a leader that has said this: when, and how far it was in epoch 1.
+    /// Returns the `KnownPositions` that result from the given leader reports. Each report consists
+    /// of a time in milliseconds and a log index in epoch 1.
     fn heard(has_forgotten: bool, said: &[(u64, u64)]) -> KnownPositions {
         let mut known = KnownPositions::boot(has_forgotten);
         for (millis, index) in said {
@@ -133,7 +140,8 @@ mod tests {
         assert!(known.is_within(SECOND, end(1, 7)));
     }
 
-    /// Many positions make a second a little shorter, and never longer.
+    /// Checks that memory use stays bounded when many positions are recorded, and that the
+    /// approximation may make the lag limit slightly stricter but never looser.
     #[test]
     fn what_is_remembered_is_bounded_and_errs_on_the_safe_side() {
         let said: Vec<(u64, u64)> = (1..=100_000).map(|n| (n / 10, n)).collect();

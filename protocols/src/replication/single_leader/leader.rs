@@ -1,5 +1,5 @@
-//! The leader: takes writes in, makes them durable in groups, acknowledges and ships them. What followers tell it is in
-//! [`followers`].
+//! The leader, which accepts writes, makes them durable in groups, and acknowledges and ships them.
+//! [`followers`] handles messages from followers.
 
 mod followers;
 
@@ -25,29 +25,32 @@ use crate::replication::log::{LogIndex, Proposal};
 use crate::replication::state::{self, Standing};
 use crate::storage::SnapshotId;
 
-/// What a leader keeps besides its log and state.
+/// A leader's data, apart from its log and applied state.
 #[derive(Clone, Debug)]
 pub(super) struct Leader {
     followers: Vec<FollowerProgress>,
     commits: Commits,
-    /// The followers' places in the log.
+    /// The followers' positions in the log.
     slots: Slots,
-    /// What is copied for them.
+    /// The copies being sent to followers.
     copies: Copies,
-    /// Up to where clients were answered, or are not waiting: it was in the log before this life.
+    /// The last entry that needs no response, either because its client has already been answered
+    /// or because the entry predates this incarnation.
     answered: LogIndex,
-    /// The first entry of its reign, where it was elected. Before that is acknowledged, it does not know what else is.
+    /// The first entry of an elected leader's term. Until this entry is acknowledged, the leader
+    /// does not know which earlier entries are acknowledged.
     reign: LogIndex,
     heartbeat: Option<TimerHandle>,
-    /// Whether it leads still, for who wants to be sure.
+    /// The rounds of leadership confirmation, used for reads that require this replica to prove
+    /// that it is still the leader.
     pub(super) rounds: Rounds,
-    /// With a planted bug: what reads are answered from.
+    /// The stale snapshot from which reads are served. Used for a planted bug.
     stale: Option<SnapshotId>,
 }
 
 impl Leader {
-    /// Takes it that the followers have everything: those that have not will find a gap, at the first heartbeat or at the
-    /// first entry, and say so.
+    /// Boots a leader, assuming that its followers have all entries. A follower that is missing
+    /// entries will detect and report the gap when the first heartbeat or entry arrives.
     pub(super) fn boot(core: &Core, followers: &[NodeId], cx: &mut Cx<'_>) -> Self {
         let durable = core.log.durable();
         let now = cx.clock();
@@ -68,13 +71,14 @@ impl Leader {
         leader
     }
 
-    /// It was elected: it writes the first entry of its reign, and knows of no follower how far it is.
+    /// Creates a newly elected leader, which writes the first entry of its term. It does not yet
+    /// know any follower's position.
     pub(super) fn elected(
         core: &mut Core,
         peers: &Arc<[NodeId]>,
         cx: &mut Cx<'_>,
     ) -> Result<Self, Halt> {
-        // It can't wait with its own writes.
+        // A leader cannot delay applying its own writes.
         core.cancel_long_reads(Which::Holding, cx);
         core.state.accept_unapplied(cx.disk(), &mut core.log)?;
         let epoch = core.config.epoch;
@@ -105,7 +109,7 @@ impl Leader {
         Ok(leader)
     }
 
-    /// It leads no more.
+    /// Stops the leader's activities when it steps down.
     pub(super) fn stop(&mut self, core: &mut Core, cx: &mut Cx<'_>) {
         self.copies.stop(core);
         if let Some(heartbeat) = self.heartbeat.take() {
@@ -115,27 +119,29 @@ impl Leader {
         self.rounds.turn_away(cx);
     }
 
-    /// A follower is there.
+    /// Records contact with a follower.
     pub(super) fn hears(&mut self, from: NodeId, cx: &Cx<'_>) {
         if let Some(follower) = self.followers.iter_mut().find(|it| it.node == from) {
             follower.heard_at = cx.clock();
         }
     }
 
-    /// Whether it was heard of by so many, itself with them, of late.
+    /// Returns whether at least `majority` members, including the leader, have been in contact
+    /// within `silence`.
     pub(super) fn hears_majority(&self, majority: usize, silence: Span, cx: &Cx<'_>) -> bool {
         let now = cx.clock();
         let is_heard = |it: &&FollowerProgress| now.since(it.heard_at) < silence;
         1 + self.members().filter(is_heard).count() >= majority
     }
 
-    /// The replicas that follow it for good.
+    /// Returns the leader's permanent followers.
     fn members(&self) -> impl Iterator<Item = &FollowerProgress> + Clone {
         let all = self.followers.iter();
         all.filter(|it| it.kind == FollowerKind::Own)
     }
 
-    /// Up to where clients may be answered: what is acknowledged by enough followers, and by the outside store.
+    /// Returns the last entry for which clients may be answered. The entry must be acknowledged by
+    /// enough followers and by the external store, if there is one.
     pub(super) fn acknowledged(&self, core: &Core) -> LogIndex {
         let answerable = self.commits.answerable();
         if core.config.settings.outside.is_none() {
@@ -146,7 +152,8 @@ impl Leader {
         outside.map_or(answerable, |it| it.confirmed.min(answerable))
     }
 
-    /// Whether all that it took in, up to `end`, is acknowledged, and this follower has it, and so many, itself with them.
+    /// Returns whether all entries up to `end` are acknowledged and have reached both `follower`
+    /// and at least `majority` members, counting the leader.
     pub(super) fn is_done(&self, end: LogIndex, follower: NodeId, majority: usize) -> bool {
         let has_all = |it: &&FollowerProgress| it.acknowledged >= end;
         let mut having = self.members().filter(has_all);
@@ -155,12 +162,12 @@ impl Leader {
         is_acknowledged && count >= majority && having.any(|it| it.node == follower)
     }
 
-    /// Whether it knows what was acknowledged before its reign.
+    /// Returns whether the leader knows which entries were acknowledged before its term.
     pub(super) fn is_settled(&self) -> bool {
         self.commits.committed() >= self.reign
     }
 
-    /// A client wants something done.
+    /// Handles a client's write request.
     pub(super) fn on_write(
         &mut self,
         core: &mut Core,
@@ -174,7 +181,8 @@ impl Leader {
                 cx.note(Note::IgnoredStaleWrite { client, call });
                 return Ok(());
             }
-            // A retry. If it may not be acknowledged yet, the acknowledgement comes when it may.
+            // This is a retry. If the write cannot be acknowledged yet, the acknowledgement is sent
+            // later.
             Standing::Repeated(index) => {
                 cx.note(Note::RecognisedRetry { client, index });
                 if index <= self.acknowledged(core) {
@@ -200,33 +208,37 @@ impl Leader {
         Ok(())
     }
 
-    /// More of the log is durable: what may be is applied and acknowledged, and it is shipped, in this order.
+    /// Handles newly durable entries by applying and acknowledging those that are eligible, and
+    /// then shipping them.
     ///
-    /// Applying first is what makes a client that was answered, and reads from the leader, see its own write. Shipping
-    /// comes last, and of durable entries only: else a leader that crashes would know less than its followers.
+    /// Applying first ensures that a client that reads from the leader after an acknowledgement
+    /// sees its own write. Shipping comes last and covers only durable entries. Otherwise, a
+    /// crashed leader could have fewer entries than its followers.
     pub(super) fn on_durable(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         let durable = core.log.durable();
         self.commits
             .is_durable(&core.config.acknowledgement, durable, cx);
         self.advance(core, cx)?;
         self.ship_to_all(core, cx)?;
-        // The entries are in memory still: what lets go of them comes after all use of them.
+        // The steps above use the in-memory entries, so those entries cannot be released any
+        // earlier.
         core.log.forget_applied(self.answered);
         core.state
             .checkpoint(cx.disk(), core.config.settings.checkpoint_every)?;
         Ok(core.cut_log(&mut self.slots, self.copies.first(), cx)?)
     }
 
-    /// The followers' places in its log.
+    /// Returns the followers' positions in the leader's log.
     pub(super) fn slots(&self) -> &Slots {
         &self.slots
     }
 
-    /// Applies and acknowledges what may be.
+    /// Applies and acknowledges all eligible entries.
     fn advance(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         let durable = core.log.durable();
         let confirmed = self.confirmed(core, durable, cx.clock(), |it| it.confirmed);
-        // Copies of past epochs' entries prove nothing until an entry of this one is confirmed with them.
+        // Replicating entries from past epochs does not commit them until an entry from this epoch
+        // is also confirmed.
         let proves =
             confirmed >= self.reign || core.config.settings.planted == Planted::CountPastEpochs;
         let confirmed = if proves { confirmed } else { LogIndex::ZERO };
@@ -244,13 +256,14 @@ impl Leader {
             CommitPoint::AtOnce => durable,
         };
         core.committed = committed;
-        // Who was just elected may know more to be acknowledged than is durable here.
+        // A newly elected leader may know of acknowledged entries that are not yet durable locally.
         let readable = readable.min(durable);
         if readable > core.state.applied() {
             core.state.apply_to(cx.disk(), &mut core.log, readable)?;
         }
         if core.config.applies_after_commit() && committed > before {
-            // Clients wait for followers that wait for this.
+            // Clients are waiting for the followers to apply these entries, and the followers are
+            // waiting for this notice.
             for follower in self.members() {
                 follower.send_heartbeat(core, committed, cx);
             }
@@ -274,7 +287,7 @@ impl Leader {
         Ok(())
     }
 
-    /// Up to where enough followers have got, as far as one tells.
+    /// Returns the last entry that enough followers have reached, as measured by `reached`.
     fn confirmed(
         &self,
         core: &Core,
@@ -292,7 +305,7 @@ impl Leader {
         wait.confirmed(self.members().map(of), durable)
     }
 
-    /// The oldest write has waited for confirmations for too long.
+    /// Handles the timeout of the oldest write that is waiting for confirmations.
     pub(super) fn on_fall_back(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         self.commits.on_fall_back(core.log.durable(), cx);
         self.advance(core, cx)
@@ -315,12 +328,13 @@ impl Leader {
         dismiss_guests(core, &mut self.followers, &mut self.slots, cx.clock());
         self.send_heartbeats(core, cx);
         self.rounds.on_heartbeat_due(core.config.epoch, cx);
-        // Somebody who counts may have fallen silent.
+        // A follower that counts towards acknowledgement may have become unresponsive.
         self.advance(core, cx)?;
         Ok(core.cut_log(&mut self.slots, self.copies.first(), cx)?)
     }
 
-    /// Sends heartbeats to those that were sent nothing of late, and sets the timer for the next.
+    /// Sends heartbeats to followers that have been sent nothing recently, and sets the timer for
+    /// the next heartbeat.
     fn send_heartbeats(&mut self, core: &Core, cx: &mut Cx<'_>) {
         let committed = self.commits.committed();
         for follower in &mut self.followers {
@@ -353,7 +367,7 @@ impl Leader {
         Ok(())
     }
 
-    /// One short line on what it is doing.
+    /// Returns a short status line.
     pub(super) fn doing(&self, core: &Core) -> String {
         let doing = self.commits.doing(core.log.durable());
         if !doing.is_empty() {

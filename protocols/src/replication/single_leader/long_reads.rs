@@ -1,39 +1,49 @@
-//! Reads that take long: a report, a backup. They stand in the way of a follower that changes its data in place.
+//! Long-running reads, such as reports and backups, which conflict with a follower that updates its
+//! data in place.
 //!
-//! Whoever reads for a while wants an answer that was true at one moment. A follower has to apply the log meanwhile, and so the two
-//! are in conflict, unless the engine keeps what it replaces. What a replica does then is a [choice](LongReads):
+//! A long read needs a result that is consistent as of one moment, while the follower needs to keep
+//! applying the log. The two conflict unless the engine retains overwritten versions. A
+//! [setting](LongReads) selects how the replica resolves the conflict:
 //!
 //! ```text
 //!                       the read begins                          it ends
 //!   log comes in        ├──17───18─────────19────────20──────────┤
 //!   snapshot            17   18         19        20              answered from the snapshot: after 16
 //!   hold-apply          ·    ·          ·         ·               answered: after 16; then 17 to 20 are applied
-//!   cancel after 1 s    ·    ·    ╳ cancelled, 17 and 18 applied  "cancelled", surely without effect
+//!   cancel after 1 s    ·    ·    ╳ cancelled, 17 and 18 applied  "cancelled", definitely without effect
 //! ```
 //!
-//! - **Snapshot**: the engine keeps the old versions for as long as the read lasts, and nobody waits. It costs space.
-//! - **Hold**: nothing is applied while such a read is open. The follower falls behind, and *all* who read there see the past.
-//! - **Cancel**: the same for so long at the most, counted from when there is something to apply. Then all reads that hold it are
-//!   cancelled, also those that have just begun.
+//! - **Snapshot**: the engine keeps the old versions for the duration of the read. Nothing waits,
+//!   but the versions take up space.
+//! - **Hold**: nothing is applied while a long read is open. The follower falls behind, and *all*
+//!   of its readers see stale data.
+//! - **Cancel**: like hold, but with a time limit that starts when there is an entry to apply. At
+//!   the limit, all reads that block the log are cancelled, even those that have just begun.
 //!
-//! The read itself takes none of the replica's time: others are answered meanwhile. A leader reads from snapshots always; it could not
-//! wait with its own writes.
+//! The read itself uses none of the replica's time, so other requests are served in the meantime. A
+//! leader always uses snapshots, because it cannot delay applying its own writes.
 //!
-//! # What holds
+//! # Invariants
 //!
-//! - The answer is the key's value after one entry of the log, which the answer names, and which was applied when the read began.
-//! - A snapshot is released when its read ends, however that ends. Its client may be gone by then: the read goes on to its
-//!   end, as a server's does that has not noticed. A crash forgets reads and snapshots alike.
-//! - A follower that comes to lead, or that has to make its state anew, can't wait: it cancels the reads that would lose by it.
-//! - No more than [`LONG_READS_MAX`] are open at a replica. One more is refused as overloaded.
+//! - The result is the key's value as of one log entry, which the response identifies. That entry
+//!   had been applied when the read began.
+//! - A snapshot is released when its read ends for any reason. If the client has gone, the read
+//!   still runs to completion, as on a server that has not noticed the disconnection. A crash
+//!   discards both reads and snapshots.
+//! - A follower that becomes leader or must rebuild its state cannot wait, so it cancels the
+//!   affected reads.
+//! - A replica has at most [`LONG_READS_MAX`] long reads open. Further long reads are rejected as
+//!   overloaded.
 //!
-//! # What real systems do, and this does not
+//! # Differences from real systems
 //!
-//! PostgreSQL's standby holds its replay up for `max_standby_streaming_delay` (30 s; -1: for ever) and then says `canceling statement
-//! due to conflict with recovery`. Only some of the log is in conflict with a query there: above all the removal of row versions that
-//! it may need, since ordinary changes leave the old versions where they are; here, everything is. `hot_standby_feedback` tells the
-//! leader to keep these versions, which is the snapshot, at the cost of space on all replicas. MySQL's followers and MongoDB's
-//! secondaries (since 4.0) read from snapshots.
+//! A PostgreSQL standby delays replay for `max_standby_streaming_delay` (30 s, or indefinitely with
+//! -1), and then reports `canceling statement due to conflict with recovery`. In PostgreSQL,
+//! ordinary changes leave old row versions in place, so only some log records conflict with a
+//! query, mainly those that remove versions the query may need. Here, every entry conflicts.
+//! `hot_standby_feedback` tells the leader to keep those versions, which corresponds to the
+//! snapshot mode and costs space on all replicas. MySQL's followers and MongoDB's secondaries
+//! (since 4.0) read from snapshots.
 
 use std::sync::Arc;
 
@@ -51,11 +61,11 @@ use crate::replication::log::Call;
 
 pub use super::options::LongReads;
 
-/// Long reads that are open at one replica, at the most.
+/// The maximum number of long reads that can be open at one replica.
 pub const LONG_READS_MAX: usize = 64;
 
 impl Core {
-    /// Begins to read for a client, for so long.
+    /// Starts a long read for a client. `takes` is the duration of the read.
     pub(super) fn begin_long_read(
         &mut self,
         (client, call, key): (NodeId, Call, Bytes),
@@ -63,7 +73,7 @@ impl Core {
         cx: &mut Cx<'_>,
     ) {
         let open = &mut self.long_reads;
-        // Asked once more, it goes on.
+        // A duplicate request leaves the open read running.
         if open
             .reads
             .iter()
@@ -89,7 +99,7 @@ impl Core {
         });
     }
 
-    /// A long read has lasted for long enough: it is answered.
+    /// Completes a long read whose duration has elapsed, and sends the response.
     fn end_long_read(&mut self, number: u64, cx: &mut Cx<'_>) -> Handled {
         let reads = &mut self.long_reads.reads;
         let index = reads.iter().position(|it| it.number == number);
@@ -114,7 +124,7 @@ impl Core {
         Ok(())
     }
 
-    /// Cancels long reads: those that hold the log up, or all.
+    /// Cancels either all long reads or only those that block the log.
     pub(super) fn cancel_long_reads(&mut self, which: Which, cx: &mut Cx<'_>) {
         let is_cancelled = |it: &OpenRead| which == Which::All || it.holds();
         let reads = std::mem::take(&mut self.long_reads.reads);
@@ -132,14 +142,15 @@ impl Core {
         self.let_apply(cx);
     }
 
-    /// Nothing waits for long reads any more.
+    /// Stops the timer that would cancel long reads, once those reads no longer block any entries.
     fn let_apply(&mut self, cx: &mut Cx<'_>) {
         if let Some(timer) = self.long_reads.cancels.take() {
             cx.cancel_timer(timer);
         }
     }
 
-    /// Whether a follower has to wait with what it could apply. It may cancel those who make it wait, after a while.
+    /// Returns whether long reads prevent the follower from applying entries. If so configured,
+    /// also sets a timer to cancel those reads.
     pub(super) fn holds_apply(&mut self, cx: &mut Cx<'_>) -> bool {
         if !self.long_reads.reads.iter().any(OpenRead::holds) {
             return false;
@@ -152,23 +163,23 @@ impl Core {
             let timer = cx.set_timer(patience, Timer::CancelLongReads);
             self.long_reads.cancels = Some(timer);
         }
-        // What waits for long is read from the file when its time comes.
+        // Delayed entries are dropped from memory, and read from the file when they are applied.
         self.log.forget_applied(self.log.durable());
         true
     }
 }
 
-/// Which long reads are cancelled.
+/// The set of long reads to cancel.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Which {
-    /// All: the engine that they read from is replaced.
+    /// All long reads, because the engine that they read from is being replaced.
     All,
-    /// Those that hold the log up.
+    /// The long reads that block the log from being applied.
     Holding,
 }
 
 impl Replica {
-    /// A client wants to read for a while.
+    /// Handles a client's request for a long read.
     pub(super) fn on_long_read(
         &mut self,
         client: NodeId,
@@ -186,7 +197,7 @@ impl Replica {
         }
     }
 
-    /// Begins a read that takes a while, from what is applied now.
+    /// Starts a long read of the currently applied state.
     pub(super) fn read_for_long(
         &mut self,
         client: NodeId,
@@ -199,7 +210,8 @@ impl Replica {
         self.core.begin_long_read(read, (takes, leads), cx);
     }
 
-    /// A long read is done. If it was the last that held the log up, what has waited for it is applied.
+    /// Completes a long read. If it was the last read blocking the log, applies the waiting
+    /// entries.
     pub(super) fn on_long_read_done(&mut self, number: u64, cx: &mut Cx<'_>) -> Handled {
         self.core.end_long_read(number, cx)?;
         if !self.core.long_reads.reads.iter().any(OpenRead::holds) {
@@ -208,7 +220,8 @@ impl Replica {
         self.apply_what_waited(cx)
     }
 
-    /// What could be applied has waited for long enough.
+    /// Cancels the long reads that have blocked the log for too long, and applies the waiting
+    /// entries.
     pub(super) fn on_cancel_long_reads(&mut self, cx: &mut Cx<'_>) -> Handled {
         self.core.long_reads.cancels = None;
         self.core.cancel_long_reads(Which::Holding, cx);

@@ -1,4 +1,5 @@
-//! What a member of a group that may get another leader keeps, whatever its role: its epoch and vote, and when it has heard of whom.
+//! The state that every member keeps, regardless of its role, in a group whose leader can change.
+//! It includes the member's epoch, its vote and its last contact with a leader.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -14,41 +15,46 @@ use super::options::Reads;
 use super::reign::Reign;
 use crate::replication::log::Epoch;
 
-/// What a member of a group that elects its leader keeps besides what replicas have.
+/// The additional state of a replica in a group that elects its leader.
 #[derive(Clone, Debug)]
 pub(super) struct Member {
     pub(super) peers: Arc<[NodeId]>,
-    /// How long a leader may be silent; `None`: that is for an [arbiter](super::arbiter) to know.
+    /// How long a leader may be silent before it is presumed to have failed, or `None` if an
+    /// [arbiter](super::arbiter) detects failures.
     pub(super) timeout: Option<Span>,
     pub(super) detector: Detector,
     pub(super) reign: Reign,
-    /// What it keeps while it hands over.
+    /// The state of a handover in progress.
     pub(super) handover: Option<Handover>,
-    /// When it last heard of a leader, or had a reason to wait for one; `None`: it stands first in a new group.
+    /// The time at which the member last heard from a leader or had a reason to wait for one. This
+    /// is `None` if the member is the first to stand for election in a new group.
     heard_at: Option<LocalInstant>,
-    /// Where leaders have leases: when it last said that it follows, or may have, before a crash.
+    /// The time at which the member last confirmed that it follows its leader, or may have done so
+    /// before a crash. This is used only with leader leases.
     lease_granted_at: Option<LocalInstant>,
     has_leases: bool,
-    /// Whether it may stand at all.
+    /// Whether the member is allowed to stand for election.
     may_lead: bool,
-    /// Whether it asks before it stands.
+    /// Whether the member requests pre-votes before standing for election.
     pub(super) uses_pre_vote: bool,
-    /// Who would vote for it in the next epoch, since it last asked; itself with them.
+    /// The members, including this one, that have granted a pre-vote for the next epoch since the
+    /// last request.
     pub(super) pre_votes: BTreeSet<NodeId>,
     pub(super) timer: Option<TimerHandle>,
 }
 
-/// A replica without a leader.
+/// The state of a replica without a leader.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Unled {
-    /// Who has voted for it, where it stands for election.
+    /// The members that have voted for this replica, or `None` if it is not standing for election.
     pub(super) votes: Option<BTreeSet<NodeId>>,
-    /// It has told an [arbiter](super::arbiter) how its log ends, and may be appointed.
+    /// Whether the replica has reported the end of its log to an [arbiter](super::arbiter), and so
+    /// may be appointed.
     pub(super) is_candidate: bool,
 }
 
 impl Unled {
-    /// One short line on what it is doing.
+    /// Returns a short status line.
     pub(super) fn doing(&self, epoch: Epoch) -> String {
         match &self.votes {
             None => "has no leader".to_owned(),
@@ -58,8 +64,8 @@ impl Unled {
 }
 
 impl Member {
-    /// Recovers what it must not forget. What a crash has left of a rewinding is brought to its end by the caller, if
-    /// [`Reign::rebuilds`].
+    /// Recovers the member's durable state. If [`Reign::rebuilds`] is true, the caller must
+    /// complete a rewind that a crash interrupted.
     pub(super) fn boot(
         (peers, stands_first): (&Arc<[NodeId]>, bool),
         config: &ReplicaConfig,
@@ -99,7 +105,7 @@ impl Member {
         &self.peers
     }
 
-    /// How many members, this one with them, are more than half.
+    /// Returns the number of members, including this one, that form a majority.
     pub(super) fn majority(&self) -> usize {
         let members = self.peers.len() + 1;
         members / 2 + 1
@@ -110,8 +116,9 @@ impl Member {
         self.pre_votes.clear();
     }
 
-    /// Hears the leader that it follows already. One that ships entries is heard more often than it need be: what comes sooner
-    /// than a heartbeat says nothing about how long the next silence may be.
+    /// Records another message from the current leader. Intervals shorter than the heartbeat
+    /// interval are rounded up, because frequent messages from a busy leader do not indicate how
+    /// long it may be silent later.
     pub(super) fn hears_again(&mut self, heartbeat: Span, cx: &Cx<'_>) {
         if let Some(at) = self.heard_at {
             let after = cx.clock().since(at);
@@ -119,7 +126,8 @@ impl Member {
         }
     }
 
-    /// It says to its leader that it follows, and with leases elects nobody else for a timeout.
+    /// Records that the member has confirmed its leader. If leases are enabled, the member then
+    /// refuses to vote for any other candidate for one timeout period.
     pub(super) fn grant_lease(&mut self, cx: &Cx<'_>) {
         self.lease_granted_at = self.has_leases.then(|| cx.clock());
     }
@@ -136,15 +144,17 @@ impl Member {
         self.heard_at.is_some_and(hears)
     }
 
-    /// Sets the timer for the next look at how long the leader has been silent.
+    /// Sets the timer for the next check of how long the leader has been silent.
     pub(super) fn watch(&mut self, cx: &mut Cx<'_>) {
         self.watch_since(self.heard_at, cx);
     }
 
-    /// The same as if the leader had been heard then; `None`: it is time now.
+    /// Sets the election timer as if the leader had last been heard from at `heard_at`. With
+    /// `None`, the timer fires immediately.
     pub(super) fn watch_since(&mut self, heard_at: Option<LocalInstant>, cx: &mut Cx<'_>) {
         self.stop_watching(cx);
-        // Who must not lead has nothing to do when its leader is silent: it waits for another.
+        // A member that is not allowed to lead takes no action when its leader is silent. It just
+        // waits for a new leader.
         let Some(timeout) = self.timeout.filter(|_| self.may_lead) else {
             return;
         };
@@ -162,7 +172,8 @@ impl Member {
     }
 }
 
-/// The member of a replica that is told to be one.
+/// Initialises the member state at boot, or returns `None` if the replica is not configured as a
+/// member.
 pub(super) fn member(config: &ReplicaConfig, cx: &mut Cx<'_>) -> Result<Option<Member>, Halt> {
     match &config.part {
         Part::Member {

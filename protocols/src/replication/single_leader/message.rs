@@ -1,4 +1,4 @@
-//! What travels between nodes, and what a node tells itself later.
+//! The messages that nodes exchange and the timers that they set.
 
 mod sizes;
 
@@ -14,359 +14,379 @@ use crate::replication::log::{Call, Entries, EntryId, Epoch, LogIndex, Proposal}
 use crate::replication::vocabulary::kinds;
 use crate::storage::{Change, Row};
 
-/// A message.
+/// A message of the single-leader protocol.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// Client to leader: do this, and tell me when it is durable.
+    /// A client's write request to the leader, which responds once the write is durable.
     Write(Arc<Proposal>),
-    /// Client to replica: what is the value of this user's key?
+    /// A client's request to a replica for the value of a user key.
     Read {
-        /// Which call of the client.
+        /// The client's call.
         call: Call,
-        /// The key.
+        /// The key to read.
         key: Bytes,
-        /// Who may answer.
+        /// The replicas that may serve the read.
         answered_by: AnsweredBy,
     },
-    /// Leader to client: it is done.
+    /// The leader's confirmation of a write to a client.
     WriteOk {
-        /// Which call.
+        /// The call being answered.
         call: Call,
-        /// Its place in the log.
+        /// The write's index in the log.
         index: LogIndex,
     },
-    /// Replica to client: this is the value.
+    /// A replica's response to a client's read.
     ReadOk {
-        /// Which call.
+        /// The call being answered.
         call: Call,
-        /// The value; `None` where the key is absent.
+        /// The value, or `None` if the key is absent.
         value: Option<Bytes>,
-        /// How far the replica had applied.
+        /// The last entry that the replica had applied.
         applied: LogIndex,
     },
-    /// Replica to client: it is not done, and never will be.
+    /// A replica's notice to a client that its call has not taken effect and never will.
     Refused {
-        /// Which call.
+        /// The call being refused.
         call: Call,
-        /// Why.
+        /// The reason for the refusal.
         reason: Reason,
     },
-    /// Leader to follower: the next entries. They follow, each upon the one before it.
+    /// The next consecutive entries, sent by the leader to a follower.
     Append {
-        /// The leader's epoch.
+        /// The epoch that the message refers to.
         epoch: Epoch,
-        /// The entries.
+        /// The entries to append.
         entries: Entries,
-        /// How far the leader has acknowledged: without waiting for followers, all that is durable in its log.
+        /// The last entry that the leader has acknowledged. If the leader does not wait for
+        /// followers, this is its last durable entry.
         end: LogIndex,
     },
-    /// Leader to follower: I am here, and nothing else was to be said for a while.
+    /// A heartbeat that the leader sends to a follower when it has had nothing else to send for a
+    /// while.
     Heartbeat {
-        /// The leader's epoch.
+        /// The epoch that the message refers to.
         epoch: Epoch,
-        /// Up to where it takes the follower to have been sent everything.
+        /// The last entry that the leader believes it has sent to the follower.
         shipped: LogIndex,
-        /// How far it has acknowledged.
+        /// The last entry that the leader has acknowledged.
         end: LogIndex,
     },
-    /// Follower to leader: my log is durable to here.
+    /// A follower's report that tells the leader how much of the follower's log is durable.
     AppendOk {
         /// The last durable entry.
         durable: LogIndex,
     },
-    /// Follower to leader: I have so much; send me the rest.
+    /// A follower's request for the entries after the end of its log.
     Want {
-        /// The last entry written here.
+        /// The last entry written to the follower's log.
         have: LogIndex,
     },
-    /// Follower to leader, where that is what it waits for: I have so much, so far. (Durable is what `AppendOk` says.)
+    /// A follower's report that entries have reached the level that the leader waits for.
+    /// `AppendOk` reports durability.
     Reached {
-        /// The leader's epoch.
+        /// The epoch that the message refers to.
         epoch: Epoch,
-        /// How far.
+        /// The level that the entries have reached.
         level: Level,
-        /// The last such entry.
+        /// The last entry that has reached this level.
         index: LogIndex,
     },
-    /// Follower to elected leader: my log ends with this entry; what comes next?
+    /// A follower's request to an elected leader for the entries after the end of its log.
     Join {
-        /// The leader's epoch.
+        /// The epoch that the message refers to.
         epoch: Epoch,
-        /// The last entry written here.
+        /// The last entry written to the follower's log.
         have: LogIndex,
-        /// Its epoch.
+        /// The epoch of the follower's last entry.
         have_epoch: Epoch,
     },
-    /// Elected leader to follower that joins: your log goes wrong. Cut it off after what both have of an epoch, and join again.
+    /// An elected leader's response to a joining follower whose log has diverged. The follower must
+    /// truncate its log after the last entry of an epoch that both logs share, and join again.
     Rewind {
-        /// The leader's epoch.
+        /// The epoch that the message refers to.
         epoch: Epoch,
-        /// The end of the follower's log, as it has said: if it is another by now, this is late.
+        /// The end of the follower's log, as reported in its join request. If the end has changed
+        /// since, this message is stale.
         have: LogIndex,
-        /// The epoch of that entry.
+        /// The epoch of the entry `have`.
         have_epoch: Epoch,
         /// The last entry of the epoch `of` in the leader's log.
         end: LogIndex,
-        /// The last epoch up to `have_epoch` that the leader's log has.
+        /// The latest epoch in the leader's log that does not exceed `have_epoch`.
         of: Epoch,
     },
-    /// Member to members: vote for me in this epoch. My log ends with the entry `last`.
+    /// A candidate's request for the other members' votes.
     VoteRequest {
-        /// The epoch.
+        /// The epoch of the election.
         epoch: Epoch,
-        /// The last entry.
+        /// The last entry in the candidate's log.
         last: LogIndex,
-        /// Its epoch.
+        /// The epoch of the candidate's last entry.
         last_epoch: Epoch,
     },
-    /// Member to member: I vote for you in this epoch.
+    /// A member's vote for a candidate.
     Vote {
-        /// The epoch.
+        /// The epoch of the election.
         epoch: Epoch,
     },
-    /// Member to member: the epoch that you speak of is past.
+    /// A notice to another member that its epoch is out of date.
     Outdated {
-        /// The one that I know of.
+        /// The latest epoch that the sender knows.
         epoch: Epoch,
     },
-    /// Member to client: it was not done here; ask the leader.
+    /// A member's notice to a client that the call was not executed and must be sent to the leader.
     Redirect {
-        /// Which call.
+        /// The call being redirected.
         call: Call,
         /// The leader, if the member knows it.
         leader: Option<NodeId>,
     },
-    /// Client to replica: what is the value of this user's key, once you have applied so much?
+    /// A client's request for the value of a user key, to be served once the replica has applied a
+    /// given position.
     ReadAfter(Arc<ReadAfter>),
-    /// Replica to client: I have not got so far. Ask somebody else.
+    /// A replica's notice to a client that it has not reached the required position, so the client
+    /// must try another replica.
     Behind {
-        /// Which call.
+        /// The call being answered.
         call: Call,
-        /// How far it has applied.
+        /// The last entry that the replica has applied.
         applied: LogIndex,
     },
-    /// Client to replica: how far are you?
+    /// A client's request for a replica's applied position.
     HowFar {
-        /// The client's own time, for it to know which question is answered.
+        /// The time on the client's clock, which is used to match the response to the request.
         asked_at: LocalInstant,
     },
-    /// Replica to client: so far.
+    /// A replica's response to `HowFar`.
     SoFar {
-        /// As in the question.
+        /// The time given in the request.
         asked_at: LocalInstant,
-        /// How far it has applied.
+        /// The last entry that the replica has applied.
         applied: LogIndex,
-        /// Whether it leads, and so had all that was acknowledged.
+        /// Whether the replica is the leader, and therefore had all acknowledged entries.
         leads: bool,
     },
-    /// Leader to arbiter: I am here, and lead in this epoch.
+    /// A leader's heartbeat to the arbiter.
     Alive {
-        /// The epoch.
+        /// The epoch that the message refers to.
         epoch: Epoch,
     },
-    /// Arbiter to replicas: this epoch begins. Whoever leads in an earlier one leads no more. How does your log end?
+    /// The arbiter's announcement of a new epoch. It deposes any earlier leader and asks each
+    /// replica for the end of its log.
     Depose {
-        /// The epoch.
+        /// The new epoch.
         epoch: Epoch,
     },
-    /// Replica to arbiter: my log ends with this entry, and nobody of an earlier epoch adds to it.
+    /// A replica's report to the arbiter, stating where the replica's log ends. The replica also
+    /// promises to accept no more entries from earlier epochs.
     LogEnd {
         /// The epoch that has begun.
         epoch: Epoch,
-        /// The last entry.
+        /// The last entry in the replica's log.
         last: LogIndex,
-        /// Its epoch.
+        /// The epoch of the replica's last entry.
         last_epoch: Epoch,
     },
-    /// Arbiter to replica: lead, in this epoch.
+    /// The arbiter's instruction to a replica to become leader.
     Appoint {
-        /// The epoch.
+        /// The epoch in which the replica is to lead.
         epoch: Epoch,
     },
-    /// Replica to arbiter: I have led in this epoch, have restarted, and lead no more.
+    /// A replica's notice to the arbiter that it has restarted and no longer leads.
     Resign {
-        /// The epoch.
+        /// The epoch in which the replica led.
         epoch: Epoch,
     },
-    /// Client to store of tokens: so far has this device of a user seen. How far have all of them?
+    /// A client's message to the token store. It reports the positions that one of a user's devices
+    /// has seen, and requests those seen by all of the user's devices.
     ShareTokens(Arc<ShareTokens>),
-    /// Store of tokens to client: so far.
+    /// The token store's response to `ShareTokens`.
     TokensShared {
-        /// Which call of the client waits for it.
+        /// The client's call that is waiting for the tokens.
         call: Call,
-        /// How far; `None`: the store does not know.
+        /// The tokens of all of the user's devices, or `None` if the store does not know them.
         seen: Option<Tokens>,
     },
-    /// To a follower that has said how its log ends: what comes after that is gone from mine.
+    /// A notice to a follower that the next entries it needs have been dropped from the sender's
+    /// log.
     LogGone {
         /// The sender's epoch.
         epoch: Epoch,
-        /// The last entry of the follower's log, as it has said: if it is another by now, this is late.
+        /// The end of the follower's log, as the follower reported it. If the end has changed
+        /// since, this message is stale.
         have: LogIndex,
     },
-    /// Follower to whom it follows: send me a copy of your state, or the rest of one.
+    /// A follower's request to its upstream replica for a copy of the state, or for the rest of a
+    /// partial copy.
     WantCopy {
-        /// The epoch.
+        /// The follower's epoch.
         epoch: Epoch,
-        /// What has come of one already.
+        /// The progress of a partial copy, if there is one.
         begun: Option<CopyBegun>,
     },
-    /// To a follower: the next part of a copy.
+    /// The next part of a copy, sent to a follower.
     CopyPart {
         /// The sender's epoch.
         epoch: Epoch,
-        /// The part.
+        /// The contents of the part.
         part: Arc<CopyPart>,
     },
-    /// Follower to whom it follows: so many parts of the copy have come.
+    /// A follower's report that tells its upstream replica how many parts of a copy have arrived.
     CopyOk {
-        /// Which copy.
+        /// The entry that identifies the copy.
         of: EntryId,
-        /// How many.
+        /// The number of parts received.
         parts: u32,
     },
-    /// Leader to a follower, or to the arbiter: I lead no more, and this replica has everything. Let it lead in the next epoch.
+    /// A leader's notice to a follower or the arbiter that it has stepped down. The replica `to`
+    /// has all entries and should lead in the next epoch.
     HandOver {
-        /// The epoch that ends.
+        /// The epoch that is ending.
         epoch: Epoch,
-        /// Who is to lead.
+        /// The intended successor.
         to: NodeId,
     },
-    /// Member to members: as a vote request, and the leader wants it so; vote though you hear it.
+    /// A vote request from the leader's chosen successor. Members grant it even if they are still
+    /// in contact with the leader.
     Succeed {
-        /// The epoch.
+        /// The epoch of the election.
         epoch: Epoch,
-        /// The last entry.
+        /// The last entry in the candidate's log.
         last: LogIndex,
-        /// Its epoch.
+        /// The epoch of the candidate's last entry.
         last_epoch: Epoch,
     },
-    /// Client to leader: what is the value of this user's key *now*? Nobody answers who does not surely lead.
+    /// A client's request for the *latest* value of a user key. A replica may serve the request
+    /// only if it is certain that it is the leader.
     ReadLatest {
-        /// Which call of the client.
+        /// The client's call.
         call: Call,
-        /// The key.
+        /// The key to read.
         key: Bytes,
     },
-    /// Elected leader to members: do you follow me still?
+    /// An elected leader's request that the members confirm its leadership.
     StillLeader {
-        /// The leader's epoch.
+        /// The epoch that the message refers to.
         epoch: Epoch,
-        /// How many-th time it asks in it.
+        /// The number of this confirmation round within the epoch.
         round: u64,
     },
-    /// Member to its leader: I do.
+    /// A member's confirmation that it still follows the leader.
     StillFollower {
-        /// The leader's epoch.
+        /// The epoch that the message refers to.
         epoch: Epoch,
-        /// The time that it asked.
+        /// The round being answered.
         round: u64,
     },
-    /// Client to replica: what is the value of this user's key, for a report that takes its time?
+    /// A client's request for a long-running read of a user key, such as a read for a report.
     LongRead(Arc<LongRead>),
-    /// Client to leader: put this value under a key of its own, which begins with this key and ends with its place in the log.
+    /// A client's request to store a value under a new key, which consists of the given key
+    /// followed by the write's log index.
     Create(Arc<Proposal>),
-    /// Member to members: would you vote for me in this epoch, if it began? My log ends with the entry `last`.
+    /// A member's request that asks whether the other members would vote for it in a new epoch.
     PreVoteRequest {
-        /// The epoch.
+        /// The proposed epoch.
         epoch: Epoch,
-        /// The last entry.
+        /// The last entry in the sender's log.
         last: LogIndex,
-        /// Its epoch.
+        /// The epoch of the sender's last entry.
         last_epoch: Epoch,
     },
-    /// Member to member: I would.
+    /// A member's confirmation that it would vote for the requester.
     PreVote {
-        /// The epoch.
+        /// The proposed epoch.
         epoch: Epoch,
     },
-    /// Leader to an arbiter that wants to know how far behind others are: I am here, lead in this epoch, and have acknowledged so much.
+    /// A leader's heartbeat with its acknowledged position, sent to an arbiter that tracks how far
+    /// replicas lag.
     AliveAt {
-        /// The epoch.
+        /// The epoch that the message refers to.
         epoch: Epoch,
-        /// The last acknowledged entry; none before the first of this epoch.
+        /// The last acknowledged entry, or zero until the first entry of this epoch is
+        /// acknowledged.
         acknowledged: LogIndex,
     },
 }
 
-/// Who may answer a read, where the leader may change.
+/// The replicas that may serve a read, in a cluster whose leader can change.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum AnsweredBy {
-    /// Whoever is asked, from what it has.
+    /// Any replica serves the read from its own state.
     #[default]
     Anybody,
-    /// Who leads: another replica sends the client on.
+    /// Only the leader serves the read. Other replicas redirect the client.
     Leader,
 }
 
 impl Hash for AnsweredBy {
-    /// It adds nothing: a digest tells runs apart by what comes of their messages, and who may answer shows in who does.
+    /// Hashes nothing. A digest distinguishes runs by the effects of their messages, and the effect
+    /// of this field is already reflected in which replica responds.
     fn hash<H: Hasher>(&self, _: &mut H) {}
 }
 
-/// What a device tells the store of tokens.
+/// A device's report to the token store.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ShareTokens {
-    /// Which call of the client waits for the answer.
+    /// The client's call that is waiting for the response.
     pub call: Call,
     /// The user's name.
     pub user: Bytes,
-    /// How far the device has seen.
+    /// The positions that the device has seen.
     pub seen: Tokens,
 }
 
 /// A read that carries a token.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct ReadAfter {
-    /// Which call of the client.
+    /// The client's call.
     pub call: Call,
-    /// The key.
+    /// The key to read.
     pub key: Bytes,
-    /// How far its session has seen the log.
+    /// The latest log position that the client's session has seen.
     pub position: LogIndex,
-    /// How long it may wait for that.
+    /// The time for which the read may wait for the replica to reach `position`.
     pub patience: Span,
-    /// Who may answer.
+    /// The replicas that may serve the read.
     pub answered_by: AnsweredBy,
 }
 
-/// A read that takes a while.
+/// A long-running read.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct LongRead {
-    /// What is read, and how far the replica must have got.
+    /// The key to read and the position that the replica must have reached.
     pub read: ReadAfter,
-    /// How long the replica is at it.
+    /// The duration of the read at the replica.
     pub takes: Span,
-    /// Nobody begins it who does not surely lead.
+    /// Whether the replica must be certain that it is the leader before it starts the read.
     pub is_latest: bool,
 }
 
-/// What a follower has of a copy that is not whole.
+/// A follower's progress in receiving an incomplete copy.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CopyBegun {
-    /// The entry after which the state was copied.
+    /// The last entry that the copied state reflects.
     pub of: EntryId,
-    /// How many parts have come.
+    /// The number of parts received.
     pub parts: u32,
-    /// The last key in them.
+    /// The last key in the received parts.
     pub last_key: Option<Bytes>,
 }
 
 /// A part of a copy of a replica's state.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct CopyPart {
-    /// The entry after which the state was copied.
+    /// The last entry that the copied state reflects.
     pub of: EntryId,
-    /// How many-th part it is, from 0.
+    /// The part's index, starting at 0.
     pub number: u32,
-    /// Rows of the engine, in the order of their keys.
+    /// The engine rows in this part, in key order.
     pub rows: Vec<Row>,
-    /// With the last part: the entry after which the log goes on.
+    /// The entry after which the log continues. Set only in the last part.
     pub ends: Option<EntryId>,
 }
 
 impl Message {
-    /// The same, where it is a read that these may answer.
+    /// Returns the message with `answered_by` set, if it is a read.
     pub(super) fn answered_by(self, answered_by: AnsweredBy) -> Self {
         match self {
             Self::Read { call, key, .. } => Self::Read {
@@ -391,7 +411,7 @@ impl Message {
         }
     }
 
-    /// Whether a replica that does not lead has to send the client on.
+    /// Returns whether a replica that is not the leader must redirect this request.
     pub(super) fn is_for_leader(&self) -> bool {
         let answered_by = match self {
             Self::Read { answered_by, .. } => answered_by,
@@ -449,41 +469,42 @@ kinds! {
     "pre-vote" => Self::PreVote { .. },
 }
 
-/// What a node tells itself later.
+/// A timer that a node sets for itself.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Leader: it is time for heartbeats.
+    /// The leader is due to send heartbeats.
     Heartbeat,
-    /// Client: the call has taken too long.
+    /// A client's call has timed out.
     GiveUp(Call),
-    /// Client: the call may have been lost.
+    /// A client is due to retry a call, which may have been lost.
     Retry(Call),
-    /// Follower with a planted bug: now apply what the log holds.
+    /// A follower with a deliberately injected bug is due to replay its log.
     #[doc(hidden)]
     LateReplay,
-    /// Leader: the oldest write has waited long enough for confirmations.
+    /// The leader's oldest write has timed out while waiting for confirmations.
     FallBack,
-    /// Member: it is time to look how long the leader has been silent.
+    /// A member is due to check how long the leader has been silent.
     Election,
-    /// Replica: the read of this number has waited for long enough.
+    /// The waiting read with this number has timed out at a replica.
     ReadOverdue(u64),
-    /// Client, or store of tokens: it is time to ask the replicas how far they are.
+    /// A client or the token store is due to poll the replicas for their positions.
     HowFar,
-    /// Arbiter: it is time to look how long the leader has been silent, or who has answered.
+    /// The arbiter is due to check how long the leader has been silent, or which replicas have
+    /// responded.
     Arbiter,
-    /// Client: the store of tokens has kept the call waiting for long enough.
+    /// A client's call has timed out while waiting for the token store.
     StoreSilent(Call),
-    /// Follower that does not apply at once: now something is due.
+    /// An entry is due to be applied on a follower that does not apply entries immediately.
     Apply,
-    /// Follower of a follower: it is time to look how long that one has been silent.
+    /// A cascading follower is due to check how long its upstream replica has been silent.
     Upstream,
-    /// Member: it is time for this replica to lead.
+    /// A planned switchover to the given replica is due.
     Switchover(NodeId),
-    /// Leader: who is to lead has had long enough to catch up.
+    /// The leader's intended successor has run out of time to catch up.
     GiveUpHandover,
-    /// Replica: the long read of this number is done.
+    /// The long read with this number has finished at a replica.
     LongReadDone(u64),
-    /// Follower: what it could apply has waited for long reads for long enough.
+    /// Long reads have blocked a follower from applying entries for the maximum permitted time.
     CancelLongReads,
 }
 

@@ -1,11 +1,12 @@
 //! Single-leader replication.
 //!
-//! One replica, the **leader**, takes all writes and puts them into one order, its [replicated log](super::log). The
-//! other replicas, the **followers**, are shipped the log and apply it in the same order. When the leader acknowledges a
-//! write is a [choice](acknowledgement). Unless told otherwise it does so as soon as the write is durable *on its own
-//! disk*, and waits for no follower: as PostgreSQL and MySQL do by default, and MongoDB with `w: 1, j: true`. A
-//! follower may then answer with what is long out of date (DDIA chapter 5, "Leaders and Followers", "Problems with
-//! Replication Lag").
+//! One replica, the **leader**, accepts all writes and orders them in its [replicated
+//! log](super::log). It ships the log to the other replicas, the **followers**, which apply it in
+//! the same order. The point at which the leader acknowledges a write is
+//! [configurable](acknowledgement). By default, it acknowledges a write as soon as the write is
+//! durable *on its own disk*, without waiting for any follower. PostgreSQL and MySQL do the same by
+//! default, as does MongoDB with `w: 1, j: true`. A follower may then return very stale data (DDIA
+//! chapter 5, "Leaders and Followers", "Problems with Replication Lag").
 //!
 //! ```text
 //!   client             leader                     follower            follower's disk
@@ -27,101 +28,131 @@
 //!
 //! # Roles
 //!
-//! - [`requests`]: what clients ask of a replica; [`following`]: what a leader says to it.
-//! - [`leader`]: takes in, makes durable in groups, applies, acknowledges, ships.
-//! - [`commits`]: what a leader still waits for, where it waits for followers.
-//! - [`election`]: how replicas choose their leader, and another when it is silent; what a follower does whose log has parted
-//!   from the new leader's.
-//! - [`parking`]: what becomes of the writes that an old leader alone has.
-//! - [`arbiter`]: how somebody outside chooses the leader instead; [`candidates`]: whom, and what it waits for;
-//!   [`known_positions`]: how far behind it knows others to be.
-//! - [`detector`]: when a silence is taken for a death.
-//! - [`retention`]: how much of its log a replica keeps, and for whom; [`copies`]: what becomes of a follower that needs more.
-//! - [`cascade`]: followers that ship their log on.
-//! - [`handover`]: how a leader makes room for another, and loses nothing.
-//! - [`outside_store`]: what the leader writes to besides, and how that refuses who leads no more.
-//! - [`reads`]: how an elected leader makes sure that it leads before it answers.
-//! - [`follower`]: appends in order, makes durable in groups, acknowledges, applies; notices what it has missed.
-//! - [`apply`]: when a follower applies: at once, on several workers that take their time, or late on purpose.
-//! - [`long_reads`]: reads that take long, and what a follower does that can't apply meanwhile.
-//! - [`client`]: routes, waits, retries, gives up. A client runs on a node of its own, with a place in the network.
-//! - [`routing`]: where a client reads, and what that promises it; [`waiting`]: reads that wait until a replica has got far enough;
-//!   [`sharing`] and [`token_store`]: how the devices of one user share what they have seen.
+//! - [`requests`] handles client requests, and [`following`] handles messages from a leader.
+//! - [`leader`] accepts writes, syncs them in groups, and then applies, acknowledges and ships
+//!   them.
+//! - [`commits`] tracks the writes for which a leader is still awaiting confirmation from
+//!   followers.
+//! - [`election`] elects a leader, replaces an unresponsive one, and repairs a follower's log that
+//!   has diverged from the new leader's.
+//! - [`parking`] handles writes that exist only on a former leader.
+//! - [`arbiter`] lets an external node choose the leader instead. [`candidates`] determines which
+//!   replica the arbiter chooses and what it waits for, and [`known_positions`] holds the arbiter's
+//!   estimate of each replica's lag.
+//! - [`detector`] decides when a silent node is considered dead.
+//! - [`retention`] determines how much of its log a replica keeps, and for which followers.
+//!   [`copies`] handles a follower that needs older entries.
+//! - [`cascade`] lets followers ship their log to other followers.
+//! - [`handover`] transfers leadership without losing writes.
+//! - [`outside_store`] is an external store that the leader also writes to, and which rejects a
+//!   deposed leader.
+//! - [`reads`] lets an elected leader confirm that it is still the leader before responding.
+//! - [`follower`] appends entries in order, syncs them in groups, acknowledges and applies them,
+//!   and detects missing entries.
+//! - [`apply`] determines when a follower applies entries: immediately, on several workers that
+//!   each take time, or after a deliberate delay.
+//! - [`long_reads`] handles long-running reads, and the behaviour of a follower that cannot apply
+//!   entries during them.
+//! - [`client`] routes and retries requests, and times them out. A client runs on its own node,
+//!   with its own location in the network.
+//! - [`routing`] chooses where a client reads, which determines the client's guarantees.
+//!   [`waiting`] holds reads until a replica has caught up far enough. [`sharing`] and
+//!   [`token_store`] let one user's devices share what they have seen.
 //!
-//! One cluster may have several [groups](Group) of replicas, each with a leader, followers and a log of its own, and with its part
-//! of the keys. Groups know nothing of each other; only clients do.
+//! A cluster may have several [groups](Group) of replicas, each with its own leader, followers, log
+//! and share of the keys. Groups are unaware of each other, and only clients know about all of
+//! them.
 //!
 //! # Invariants
 //!
-//! (Where the leader is elected, [`election`] says what holds in the place of 1 and 2 when it changes.)
+//! If the leader is elected, invariants 1 and 2 do not carry over a change of leader. [`election`]
+//! describes the invariants that replace them.
 //!
-//! 1. The leader applies, acknowledges and ships only what is durable in its log (as real leaders ship only what they have
-//!    flushed). So a leader that crashes and comes back has everything that a follower ever got: no two logs disagree, and
-//!    no acknowledged write is lost. A follower that is ahead of its leader is a broken promise of some disk, and stops
-//!    the leader.
-//! 2. A follower's log is a prefix of the leader's durable log: it takes entries in order only, without gaps.
-//! 3. A replica applies only what is durable in its own log, in order, exactly once, whatever a crash cuts short
-//!    ([`State`](super::state::State)). So nothing that a client has read from a replica is gone after its crash.
-//! 4. A write is applied at the leader before it is acknowledged: who reads at the leader reads their own writes.
-//!    Where the leader waits for followers, it acknowledges what enough of them have said that they have, and nothing else,
-//!    also after a restart; unless it has fallen back.
-//! 5. A call of a client takes effect once, however often it is sent, and never after a later call of the same client.
+//! 1. The leader applies, acknowledges and ships only entries that are durable in its log, just as
+//!    real leaders ship only what they have flushed. A leader that crashes and restarts therefore
+//!    has every entry that any follower received. No two logs disagree, and no acknowledged write
+//!    is lost. A follower can be ahead of its leader only if a disk has violated its durability
+//!    guarantee, and in that case the leader halts.
+//! 2. A follower's log is a prefix of the leader's durable log, because the follower accepts
+//!    entries only in order and without gaps.
+//! 3. A replica applies only entries that are durable in its own log. It applies them in order and
+//!    exactly once, even across crashes ([`State`](super::state::State)). Data that a client has
+//!    read from a replica therefore survives that replica's crash.
+//! 4. The leader applies a write before acknowledging it, so a client that reads from the leader
+//!    sees its own writes. A leader that waits for followers acknowledges only writes that enough
+//!    of them have confirmed, even after a restart, unless it has fallen back to asynchronous
+//!    replication.
+//! 5. A client's call takes effect only once, however often it is sent, and never after a later
+//!    call from the same client.
 //!
 //! # Catching up
 //!
-//! What a follower lacks can show in three ways, and each ends in a `want` that says what it *has*; the leader goes on
-//! from there, and entries that come twice are passed over.
+//! A follower can discover that it is missing entries in three ways. In each case it sends a `want`
+//! message that states which entries it *has*. The leader continues from that position, and the
+//! follower skips any duplicates.
 //!
 //! ```text
 //!   it boots with a log   ────────────────────────────────────► want: have 16 ─► append 17 … 19, append 20 …
-//!   an append comes whose first entry is not the next   ──────► want
-//!   a heartbeat says that more was shipped than it has  ──────► want
+//!   an append arrives that leaves a gap in its log   ─────────► want
+//!   a heartbeat shows that more was shipped than it has ──────► want
 //! ```
 //!
-//! The leader sends a heartbeat to each follower that it has sent nothing else for a while. The follower answers it with
-//! its durable position, which makes good for acknowledgements that were lost. A leader that boots takes it that every
-//! follower has all of its log; those that have not find a gap.
+//! The leader sends a heartbeat to each follower to which it has sent nothing for a while. The
+//! follower responds with its durable position, which compensates for lost acknowledgements. A
+//! leader that has just booted assumes that every follower has the entire log. Any follower that is
+//! missing entries will detect a gap.
 //!
 //! # Bounds
 //!
-//! - What is shipped to one follower and not acknowledged is bounded, in entries and in bytes ([`Settings::window`]). At
-//!   the bound nothing is sent until an acknowledgement comes. A follower that is far behind costs the leader reads of
-//!   its log file, not memory.
-//! - What waits for followers' confirmations is bounded ([`acknowledgement::UNACKNOWLEDGED_MAX`]); more writes are refused.
-//! - Reads that wait at a replica are bounded ([`WAITING_READS_MAX`]); one more is told at once that the replica is behind.
-//!   So are [long reads](long_reads), which may hold up what a follower applies for as long as they last.
-//! - A follower asks for the same missing entries at most once in [`Settings::ask_again_after`].
-//! - A client has one write open; up to [`WAITING_WRITES_MAX`] more wait, and one beyond fails as overloaded.
-//! - Inboxes are bounded by the host: what a full one drops is retried, or found to be missing, as if a link had lost it.
+//! - The unacknowledged data shipped to each follower is limited, in both entries and bytes
+//!   ([`Settings::window`]). At the limit, nothing more is sent until an acknowledgement arrives. A
+//!   follower that is far behind costs the leader reads of its log file, but no memory.
+//! - The number of entries awaiting confirmation from followers is limited
+//!   ([`acknowledgement::UNACKNOWLEDGED_MAX`]). Further writes are rejected.
+//! - The number of reads waiting at a replica is limited ([`WAITING_READS_MAX`]). Further reads
+//!   immediately get the response that the replica is behind. The number of [long
+//!   reads](long_reads) is also limited. These may block a follower from applying entries for as
+//!   long as they run.
+//! - A follower requests the same missing entries at most once per [`Settings::ask_again_after`].
+//! - A client has one write in progress at a time. Up to [`WAITING_WRITES_MAX`] more are queued,
+//!   and further writes fail as overloaded.
+//! - The host limits the size of inboxes. A message dropped by a full inbox is retried or detected
+//!   as missing, as if the network had lost it.
 //!
 //! # Calls and retries
 //!
-//! A client's call is named by (client, session, number). The session is how many-th life of the client this is, durable
-//! on the client's disk before its first call leaves. A retry ([`Settings::retry_after`]) is the same call; the leader
-//! keeps the last write of each client with its applied state, so that it tells a retry from a new write also after a
-//! restart, and answers it with the place that the write has already. One number for each client is enough, since a
-//! client sends a write only when the one before it is over. A write that was given up and comes after a later one is
-//! passed over.
+//! A client's call is identified by (client, session, number). The session is the client's
+//! incarnation number, which is durable on the client's disk before its first call is sent. A retry
+//! ([`Settings::retry_after`]) has the same identifier as the original call. The leader stores each
+//! client's last write along with its applied state, so it can distinguish a retry from a new write
+//! even after a restart. It responds to a retry with the write's existing log position. One number
+//! per client is enough, since a client sends a write only after the previous one has ended. An
+//! abandoned write that arrives after a later write is ignored.
 //!
-//! Where the leader may change, a client that has had no answer asks another replica: with the same call when it is time to repeat it, or
-//! with its next call when it has given this one up.
+//! If the leader can change, a client that receives no response tries another replica. The client
+//! switches replicas when it retries the call or, if it has abandoned the call, when it makes the
+//! next one.
 //!
-//! A call without an answer in time ends as *info*: a write that was sent may be in the log, or come there yet. So does a write that was sent
-//! more than once and is refused: the other copy may be taken. Reads end
-//! alike, though they surely have no effect: a timeout is no answer. (Jepsen's clients book them as failed, which frees
-//! the process for its next operation; here a client's process goes on anyway.) A write sent to a follower fails, and
-//! surely has no effect.
+//! A call that times out ends as *info*, because a write that was sent may be in the log or may
+//! still be added to it. The same applies to a rejected write that was sent more than once, since
+//! another copy may be accepted. A read that times out also ends as *info*, although it certainly
+//! has no effect, because a timeout is not a response. (Jepsen's clients record such reads as
+//! failed, which frees the process for its next operation. Here, a client's process continues
+//! regardless.) A write sent to a follower fails, and is guaranteed to have no effect.
 //!
-//! # What real systems do and this does not
+//! # Differences from real systems
 //!
-//! - Without an [election] or an [arbiter] the leader never changes: while it is down nobody can write.
-//! - Groups of replicas are disjoint, and no key ever moves from one to another. (Real systems put many partitions on each node,
-//!   and split and move them under load.)
-//! - Users change keys, and the log holds these changes. What else a log can hold, where users write statements about rows of
-//!   tables, is the chapter of [`tables`](super::tables).
-//! - A leader's own log and its engine's are two. In PostgreSQL the write-ahead log is both; MySQL keeps its binary log
-//!   and InnoDB's redo log in step with a two-phase commit, which the position in each of our engine's batches replaces.
-//! - A replica whose disk refuses a write stops, as PostgreSQL does when its log's disk is full.
+//! - Without an [election] or an [arbiter], the leader never changes, so no writes are possible
+//!   while it is down.
+//! - Groups of replicas are disjoint, and keys never move between them. Real systems put many
+//!   partitions on each node, and split and move them under load.
+//! - Users change keys, and the log records those changes. [`tables`](super::tables) covers the
+//!   other things that a log can contain when users run statements on the rows of tables.
+//! - A leader's replication log is separate from its engine's log. In PostgreSQL, the write-ahead
+//!   log serves as both. MySQL keeps its binary log and InnoDB's redo log consistent with a
+//!   two-phase commit. Here, each engine batch records the log position instead.
+//! - A replica halts if a disk write fails, as PostgreSQL does when the disk holding its log is
+//!   full.
 
 pub mod acknowledgement;
 pub mod apply;

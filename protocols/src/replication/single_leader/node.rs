@@ -1,4 +1,4 @@
-//! The nodes of the protocol, as their host drives them.
+//! The protocol's node type, which a host drives.
 
 use seedbed_sim::{Halt, NodeId, RequestId, SyncTicket};
 
@@ -13,14 +13,14 @@ use super::token_store::TokenStore;
 use crate::replication::node_role::{NodeRole, nodes};
 
 nodes! {
-    /// Holds the data.
+    /// A node that stores the data.
     Replica,
-    /// Asks for it.
+    /// A node that sends requests on behalf of a user.
     Client,
-    /// Says which replica leads.
+    /// The node that decides which replica leads.
     Arbiter,
-    /// Keeps what the devices of each user have seen.
+    /// The node that records what each user's devices have seen.
     TokenStore,
-    /// Is written to by whoever leads.
+    /// An external store to which the current leader writes.
     OutsideStore,
 }

@@ -9,269 +9,284 @@ use crate::replication::notes::notes;
 use crate::replication::vocabulary::{self, counted};
 
 notes!(
-    /// An event. It prints as a sentence without its subject, which is the node: `caught up at entry 17`.
+    /// An event in the trace. It is displayed as a sentence whose implied subject is the node, such
+    /// as `caught up at entry 17`.
     #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
     pub enum Note {
-        /// A replica came up, recovered, and serves.
+        /// A replica has booted and recovered, and is serving requests.
         #[kind = "recovered"]
         Recovered {
-            /// The last entry of its log.
+            /// The last entry in the replica's log.
             last: LogIndex,
-            /// Entries that its engine lacked, and that were applied again.
+            /// The number of entries that were reapplied because they were missing from the engine.
             replayed: u64,
         },
         DroppedTornTail,
         AskedForMissing,
-        /// A follower is being sent what it lacks.
+        /// A follower is receiving the entries that it lacks.
         #[kind = "catching-up"]
         CatchingUp {
-            /// After this entry.
+            /// The last entry that the follower already had.
             from: LogIndex,
-            /// Up to this one.
+            /// The entry up to which the follower is catching up.
             to: LogIndex,
         },
-        /// A follower has made durable what it was found to lack.
+        /// A follower has received all of its missing entries and made them durable.
         #[kind = "caught-up"]
         CaughtUp {
-            /// The last entry of it.
+            /// The last of the missing entries.
             at: LogIndex,
         },
-        /// A follower passed over entries that it has already.
+        /// A follower ignored entries that it already has.
         #[kind = "ignored-repeated-entries"]
         IgnoredRepeatedEntries {
-            /// The last of them.
+            /// The last ignored entry.
             last: LogIndex,
         },
-        /// A follower passed over what a leader of an earlier reign says.
+        /// A follower ignored a message from the leader of an earlier epoch.
         #[kind = "ignored-stale-leader"]
         IgnoredStaleLeader {
-            /// The reign.
+            /// The epoch of the message.
             epoch: Epoch,
         },
-        /// The leader has learnt that a follower is behind, and ships what it lacks.
+        /// The leader has learnt that a follower is behind, and is shipping the missing entries.
         #[kind = "follower-behind"]
         FollowerBehind {
-            /// The follower.
+            /// The lagging follower.
             follower: NodeId,
-            /// How many durable entries it lacks.
+            /// The number of durable entries that the follower lacks.
             entries: u64,
         },
         RecognisedRetry,
         IgnoredStaleWrite,
-        /// A follower refused a write.
+        /// A follower rejected a write.
         #[kind = "refused-write"]
         RefusedWrite {
-            /// The client.
+            /// The client that retried the write.
             client: NodeId,
         },
         Retried,
         GaveUp,
         LateAnswer,
-        /// The leader has waited for confirmations for too long, and acknowledges alone from here on.
+        /// The leader timed out waiting for confirmations, and now acknowledges writes without
+        /// them.
         #[kind = "fell-back"]
         FellBack {
-            /// How many entries waited.
+            /// The number of entries that were waiting.
             entries: u64,
         },
-        /// Enough followers have caught up with a leader that acknowledged alone: it waits for confirmations again.
+        /// A leader that was acknowledging writes without confirmations has resumed waiting for
+        /// them, because enough followers have caught up.
         #[kind = "waits-again"]
         WaitsAgain {
-            /// After this entry.
+            /// The log position from which the note applies.
             from: LogIndex,
         },
         RefusedWriteInWait,
-        /// A member has heard nothing of a leader for too long, and stands for election.
+        /// A member stands for election because its leader has been silent for too long.
         #[kind = "stands"]
         Stands {
-            /// In this epoch.
+            /// The epoch of the election.
             epoch: Epoch,
         },
-        /// A member votes for another.
+        /// A member voted for a candidate.
         #[kind = "votes"]
         Votes {
-            /// For whom.
+            /// The candidate that received the vote.
             candidate: NodeId,
-            /// In which epoch.
+            /// The epoch of the election.
             epoch: Epoch,
         },
-        /// A member has been elected, and leads.
+        /// A member was elected leader.
         #[kind = "elected"]
         Elected {
-            /// In which epoch.
+            /// The epoch in which the member leads.
             epoch: Epoch,
-            /// How many have voted for it, itself with them; 1 where an arbiter has appointed it.
+            /// The number of votes, including the member's own, or 1 if an arbiter appointed it.
             votes: u64,
         },
-        /// A member follows a new leader.
+        /// A member started following a new leader.
         #[kind = "follows"]
         Follows {
-            /// Whom.
+            /// The new leader.
             leader: NodeId,
-            /// In which epoch.
+            /// The new epoch.
             epoch: Epoch,
         },
-        /// A leader leads no more.
+        /// A leader stepped down.
         #[kind = "stepped-down"]
         SteppedDown {
-            /// It has heard of this epoch; or this is its own, and it has heard no majority for too long.
+            /// The later epoch that the leader learnt of, or its own epoch if it lost contact with
+            /// a majority.
             epoch: Epoch,
         },
         Rewound,
-        /// A replica lets a read wait until it has applied what the reader has seen.
+        /// A replica delayed a read until it has applied everything that the reader has seen.
         #[kind = "let-read-wait"]
         LetReadWait {
-            /// The client.
+            /// The client that sent the write.
             client: NodeId,
-            /// What it waits for.
+            /// The position that the read is waiting for.
             position: LogIndex,
         },
-        /// A replica has told a reader that it has not got as far as the reader has seen.
+        /// A replica notified a reader that it has not yet applied everything that the reader has
+        /// seen.
         #[kind = "too-far-behind"]
         TooFarBehind {
-            /// The client.
+            /// The client that sent the write.
             client: NodeId,
-            /// How far that is.
+            /// The position that the reader has seen.
             position: LogIndex,
         },
-        /// A client's own follower has kept it waiting, and it reads at the next one from here on.
+        /// A client switched its reads to the next follower, because its usual follower was too
+        /// slow to respond.
         #[kind = "moved-on"]
         MovedOn {
-            /// The follower that it has left.
+            /// The follower that the client left.
             from: NodeId,
         },
-        /// An arbiter has heard nothing of a leader for too long, and takes it for dead.
+        /// An arbiter declared a leader dead because it had been silent for too long.
         #[kind = "declared-dead"]
         DeclaredDead {
-            /// The leader.
+            /// The leader that was declared dead.
             leader: NodeId,
-            /// For how long.
+            /// The duration of the leader's silence.
             silent: Span,
         },
-        /// An arbiter has chosen a leader.
+        /// An arbiter appointed a leader.
         #[kind = "appointed"]
         Appointed {
-            /// Whom.
+            /// The new leader.
             leader: NodeId,
-            /// For which epoch.
+            /// The epoch in which the replica is to lead.
             epoch: Epoch,
         },
-        /// An arbiter lets nobody lead: too few replicas have answered, or one that may have what was acknowledged has not.
+        /// An arbiter did not appoint a leader, either because too few replicas responded or
+        /// because there was no response from a replica that may hold acknowledged entries.
         #[kind = "chose-nobody"]
         ChoseNobody {
-            /// How many have answered.
+            /// The number of replicas that responded.
             answers: u64,
         },
-        /// The store of tokens has not answered a client in time: it goes on without.
+        /// The token store did not respond in time, so a client continued without it.
         #[kind = "store-silent"]
         StoreSilent {
-            /// The call that waited.
+            /// The call that was waiting.
             call: Call,
         },
-        /// A replica has dropped the beginning of its log.
+        /// A replica dropped the oldest entries from its log.
         #[kind = "dropped-log"]
         DroppedLog {
-            /// Up to this entry.
+            /// The last entry that was dropped.
             to: LogIndex,
         },
-        /// A replica has dropped what a follower needs of its log, since the log had become too long.
+        /// A replica dropped entries that a follower still needs, because its log had grown too
+        /// long.
         #[kind = "lost-slot"]
         LostSlot {
-            /// The follower.
+            /// The follower that needed the entries.
             follower: NodeId,
         },
-        /// A replica makes a copy of its state for another, or goes on with one.
+        /// A replica started or resumed sending a copy of its state to another replica.
         #[kind = "makes-copy"]
         MakesCopy {
-            /// For whom.
+            /// The replica that receives the copy.
             follower: NodeId,
-            /// As of this entry.
+            /// The last entry that the copied state reflects.
             of: LogIndex,
-            /// So many parts have come there already.
+            /// The number of parts that the receiver already has.
             parts: u64,
         },
-        /// A follower lacks what the log of whom it follows has no more, and wants a copy of the state.
+        /// A follower requested a copy of the state, because the entries that it needs are no
+        /// longer in its upstream replica's log.
         #[kind = "wants-copy"]
         WantsCopy {
-            /// So many parts of one are here already.
+            /// The number of parts that the follower already has.
             parts: u64,
         },
-        /// A replica has put a copy of another's state in the place of all that it had.
+        /// A replica replaced all of its data with a copy of another replica's state.
         #[kind = "took-copy"]
         TookCopy {
-            /// As of this entry.
+            /// The last entry that the copied state reflects.
             at: LogIndex,
         },
-        /// A follower has left whom it followed, which is silent, or has gone back there.
+        /// A follower switched away from a silent upstream replica, or switched back to it.
         #[kind = "turned-to"]
         TurnedTo {
-            /// Whom it follows now.
+            /// The new upstream replica.
             upstream: NodeId,
         },
-        /// A leader takes no more writes, and waits until another has everything and can lead.
+        /// A leader stopped accepting writes, and is waiting for its successor to catch up and take
+        /// over.
         #[kind = "hands-over"]
         HandsOver {
-            /// Which.
+            /// The intended successor.
             to: NodeId,
         },
-        /// That one has not caught up in time, and the leader goes on.
+        /// A leader abandoned a handover because its successor did not catch up in time.
         #[kind = "keeps-leading"]
         KeepsLeading {
-            /// Who was to lead.
+            /// The intended successor.
             to: NodeId,
         },
-        /// A follower has parked writes that it cuts off, since its leader does not have them.
+        /// A follower truncated writes that its leader does not have, and saved them for manual
+        /// inspection.
         #[kind = "parked"]
         Parked {
-            /// How many are safe in its parking place.
+            /// The number of writes that were parked.
             entries: u64,
-            /// How many had no room there, and are gone.
+            /// The number of writes that were discarded for lack of room.
             thrown_away: u64,
         },
-        /// A replica has cancelled a read that took long, since it was blocking replication.
+        /// A replica cancelled a long read because it was blocking replication.
         #[kind = "cancelled-read"]
         CancelledRead {
-            /// Whose it was.
+            /// The client that made the request.
             client: NodeId,
         },
-        /// An outside store refused what a leader writes: it has seen the token of a later one.
+        /// An external store rejected a leader's write because the store has seen a later leader's
+        /// fencing token.
         #[kind = "refused-token"]
         RefusedToken {
-            /// The leader.
+            /// The leader whose write was rejected.
             leader: NodeId,
-            /// Its epoch.
+            /// The leader's epoch.
             epoch: Epoch,
         },
-        /// An outside store took what a leader writes, though a later one has written already: it checks no tokens.
+        /// An external store that does not check fencing tokens accepted a leader's write after a
+        /// later leader had already written.
         #[kind = "took-from-past"]
         TookFromPast {
-            /// The leader.
+            /// The leader whose write was accepted.
             leader: NodeId,
-            /// Its epoch.
+            /// The leader's epoch.
             epoch: Epoch,
         },
-        /// An arbiter has the power of a leader switched that it takes for dead, to make sure of it.
+        /// An arbiter powered off a leader that it presumed dead, to ensure that the leader really
+        /// has stopped.
         #[kind = "shoots"]
         Shoots {
-            /// The leader.
+            /// The leader that the note refers to.
             leader: NodeId,
         },
-        /// A member has heard nothing of a leader for too long, and asks who would vote for it.
+        /// A member requested pre-votes because its leader has been silent for too long.
         #[kind = "asks-first"]
         AsksFirst {
-            /// In this epoch, should it begin.
+            /// The proposed epoch.
             epoch: Epoch,
         },
-        /// An arbiter lets nobody lead, though enough have answered: who could lead must not, or is too far behind.
+        /// An arbiter appointed no leader although enough replicas responded, because every
+        /// candidate is barred from leading or is too far behind.
         #[kind = "nobody-fit"]
         NobodyFit {
-            /// How many have answered.
+            /// The number of replicas that responded.
             answers: u64,
         },
     }
 );
 
 impl Note {
-    /// The sentence, with nodes called as `name` says.
+    /// Returns the note as a sentence, using `name` to name nodes.
     pub fn sentence<N: fmt::Display>(&self, name: impl Fn(NodeId) -> N) -> String {
         match *self {
             Self::Recovered { last, replayed: 0 } => vocabulary::recovered(last),

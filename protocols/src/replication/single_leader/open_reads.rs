@@ -1,4 +1,4 @@
-//! The [long reads](super::long_reads) that a replica has begun and not answered.
+//! The [long reads](super::long_reads) that a replica has started but not yet answered.
 
 use bytes::Bytes;
 use seedbed_sim::{NodeId, TimerHandle};
@@ -6,13 +6,14 @@ use seedbed_sim::{NodeId, TimerHandle};
 use crate::replication::log::{Call, LogIndex};
 use crate::storage::SnapshotId;
 
-/// The long reads that are open at a replica.
+/// The long reads in progress at a replica.
 #[derive(Clone, Debug, Default)]
 pub(super) struct OpenReads {
     pub(super) reads: Vec<OpenRead>,
-    /// How many there have been: what their timers are named by.
+    /// The number of long reads started so far, which is used to identify their timers.
     pub(super) count: u64,
-    /// There is something to apply, and it waits for them: the timer for their end.
+    /// The timer that cancels the reads. It is set while the reads are blocking entries from being
+    /// applied.
     pub(super) cancels: Option<TimerHandle>,
 }
 
@@ -22,9 +23,10 @@ pub(super) struct OpenRead {
     pub(super) client: NodeId,
     pub(super) call: Call,
     pub(super) key: Bytes,
-    /// The last entry that was applied when it began.
+    /// The last entry that had been applied when the read began.
     pub(super) applied: LogIndex,
-    /// What it reads from; `None`: from what is applied, so that nothing more may be.
+    /// The snapshot being read, or `None` if the read uses the live state, in which case no more
+    /// entries may be applied.
     pub(super) snapshot: Option<SnapshotId>,
     pub(super) timer: TimerHandle,
 }
@@ -36,7 +38,8 @@ impl OpenRead {
 }
 
 impl OpenReads {
-    /// One short line on them; empty where nothing waits for them.
+    /// Returns a short description of the reads that block the log, or an empty string if there are
+    /// none.
     pub(super) fn doing(&self) -> String {
         match self.reads.iter().filter(|it| it.holds()).count() {
             0 => String::new(),

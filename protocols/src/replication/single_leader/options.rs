@@ -1,23 +1,26 @@
-//! The choices that a group leaves to its users. What each of them means is the chapter of the module that acts on it.
+//! The configurable options of a replica group. Each option is explained in the documentation of
+//! the module that implements it.
 
 use std::sync::Arc;
 
 use seedbed_sim::{NodeId, Power, Span};
 
-/// How a follower applies.
+/// The settings that control how a follower applies entries.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Apply {
-    /// How long after it is durable here an entry is applied, at the earliest. Default: none.
+    /// The minimum time between an entry becoming durable on the follower and being applied.
+    /// Default: zero.
     pub delay: Span,
-    /// How long a worker is busy with an entry on average: from no time to twice as long, drawn for each, since changes are of all
-    /// sizes. Default: no time at all.
+    /// The mean time that a worker spends on an entry. Changes vary in size, so each entry's time
+    /// is sampled between zero and twice this value. Default: zero.
     pub takes: Span,
-    /// How many entries are in the making at a time. Default: 1.
+    /// The number of entries that can be applied concurrently. Default: 1.
     pub workers: u32,
-    /// In which order they show. Default: the log's.
+    /// The order in which entries become visible to readers. Default: log order.
     pub order: Order,
-    /// What becomes of this while somebody reads for long. Default: nothing, they read from snapshots. (Who is late on purpose has no
-    /// reason to choose otherwise, since readers see the past there anyway.)
+    /// The effect of long reads on applying entries. Default: none, because they read from
+    /// snapshots. A deliberately delayed follower has no reason to change this, since its readers
+    /// see old data anyway.
     pub long_reads: LongReads,
 }
 
@@ -33,54 +36,58 @@ impl Default for Apply {
     }
 }
 
-/// In which order readers see entries.
+/// The order in which entries become visible to readers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Order {
-    /// In the log's.
+    /// Entries become visible in log order.
     #[default]
     Log,
-    /// In that in which workers are done with them.
+    /// Entries become visible in the order in which workers finish them.
     Done,
 }
 
 impl Apply {
-    /// Whether there is nothing to plan: what is durable is applied in the same handler.
+    /// Returns whether durable entries are applied immediately, in the same handler, without any
+    /// scheduling.
     pub(super) fn is_at_once(&self) -> bool {
         self.delay == Span::ZERO && self.takes == Span::ZERO
     }
 }
 
-/// What a follower does about reads that take long.
+/// A follower's policy for long-running reads.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum LongReads {
-    /// They read from a snapshot, and it applies what comes.
+    /// Long reads use a snapshot, and the follower keeps applying entries.
     #[default]
     Snapshot,
-    /// It applies nothing while they last.
+    /// The follower applies no entries while a long read is running.
     HoldApply,
-    /// It applies nothing while they last, for so long at the most; then it cancels them.
+    /// The follower holds back entries for at most this long, and then cancels the long reads.
     CancelAfter(Span),
 }
 
-/// Who decides which replica leads, and how, where the replicas do not do it themselves.
+/// The settings of an arbiter, which appoints the leader in a group that does not hold elections.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Arbitration {
     /// The arbiter's node.
     pub arbiter: NodeId,
-    /// How long a leader must be silent before it is taken for dead.
+    /// The time for which a leader must be silent before it is declared dead.
     pub timeout: Span,
-    /// How unlikely that silence must be, too: see [`Settings::phi`](super::Settings::phi).
+    /// The threshold that the phi accrual failure detector must also reach before the leader is
+    /// declared dead. See [`Settings::phi`](super::Settings::phi).
     pub phi: Option<u32>,
-    /// Who comes after it.
+    /// The rule for choosing the next leader.
     pub choose: Choose,
-    /// What is done with the power of a leader that was taken for dead before another is appointed; `None`: nothing.
+    /// The power action applied to a leader that was declared dead, before its successor is
+    /// appointed, or `None` for no action.
     pub stonith: Option<Power>,
-    /// Nobody is appointed who is further behind; `None`: anybody may be.
+    /// The maximum lag of a replica that can be appointed, or `None` for no limit.
     pub lag_max: Option<Span>,
 }
 
 impl Arbitration {
-    /// As it is by default but for its timeout. Who has the arbiter on another node says so.
+    /// Returns the default settings with the given timeout. The arbiter is on node 0 unless the
+    /// caller changes it.
     pub fn after(timeout: Span) -> Self {
         Self {
             arbiter: NodeId(0),
@@ -93,54 +100,57 @@ impl Arbitration {
     }
 }
 
-/// Whom an arbiter appoints, of those that answer.
+/// The rule by which an arbiter chooses a leader among the replicas that respond.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Choose {
-    /// The one whose log goes furthest; of several the first in order.
+    /// Chooses the replica with the most advanced log, breaking ties by order of preference.
     #[default]
     Furthest,
-    /// The first in order, however far its log goes: what it lacks is lost.
+    /// Chooses the first replica in order of preference, regardless of its log. Any writes that it
+    /// lacks are lost.
     First,
 }
 
 impl Choose {
-    /// Both, with their names.
+    /// All variants with their names.
     pub const CATALOG: &'static [(&'static str, Self)] =
         &[("furthest", Self::Furthest), ("first", Self::First)];
 }
 
-/// How a group elects its leader.
+/// The settings for electing a group's leader.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Election {
-    /// How long a member must have heard nothing of a leader before it stands for election; it waits up to twice as long.
+    /// The minimum time without contact from a leader before a member stands for election. The
+    /// actual wait is up to twice as long.
     pub timeout: Span,
-    /// Whether it asks first if it could win, and begins no epoch until then.
+    /// Whether a member first checks that it could win before it starts a new epoch.
     pub pre_vote: bool,
 }
 
-/// At some time another replica is to lead.
+/// A planned transfer of leadership to another replica.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Switchover {
-    /// By the clock of whoever leads then, since the beginning.
+    /// The time of the transfer, measured from the start of the run on the clock of whichever
+    /// replica is the leader at that point.
     pub at: Span,
-    /// Who.
+    /// The replica that becomes the leader.
     pub to: NodeId,
 }
 
-/// How an elected leader answers who wants to know what holds now.
+/// The way in which an elected leader serves reads that require the latest value.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Reads {
-    /// From what it has, as does every other replica.
+    /// The leader reads its local state, like any other replica.
     #[default]
     Local,
-    /// At once, while a majority has lately said that it follows.
+    /// The leader responds immediately as long as a majority has recently confirmed its leadership.
     Lease,
-    /// When a majority has said that it still follows.
+    /// The leader responds after a majority has confirmed that it is still the leader.
     Quorum,
 }
 
 impl Reads {
-    /// All of them, with their names.
+    /// All variants with their names.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("local", Self::Local),
         ("lease", Self::Lease),
@@ -148,49 +158,52 @@ impl Reads {
     ];
 }
 
-/// A follower that follows another.
+/// The configuration of a follower that follows another follower.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Upstream {
-    /// The follower.
+    /// The downstream follower.
     pub follower: NodeId,
-    /// Whom it follows.
+    /// The replica that the downstream follower follows.
     pub upstream: NodeId,
-    /// After how long a silence of the other it follows the leader; `None`: never.
+    /// The time for which the upstream must be silent before the follower switches to the leader,
+    /// or `None` if it never switches.
     pub leave_after: Option<Span>,
 }
 
-/// A replica's place among cascading followers.
+/// A replica's position in the hierarchy of cascading followers.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Cascade {
-    /// Those that follow it.
+    /// The followers of this replica.
     pub followers: Arc<[NodeId]>,
-    /// Whom it leaves its upstream for, and after how long a silence.
+    /// The node to switch to if the upstream is silent, and the length of silence that triggers the
+    /// switch.
     pub leaves_for: Option<(NodeId, Span)>,
 }
 
-/// What a replica keeps of its log.
+/// The settings that control how much of its log a replica retains.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Retention {
-    /// By what rule.
+    /// The retention rule.
     pub keep: Keep,
-    /// How long a file of the log is, about, where it is not kept for ever. Default: 1 MiB (PostgreSQL: 16 MiB).
+    /// The approximate size of each log file, unless the whole log is retained. Default: 1 MiB
+    /// (PostgreSQL uses 16 MiB).
     pub segment_bytes: u64,
 }
 
-/// By what rule the log is kept, besides what the replica itself needs.
+/// The rule for retaining log entries beyond those that the replica itself needs.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Keep {
-    /// All of it, for ever, in one file.
+    /// Retains the whole log indefinitely, in a single file.
     #[default]
     Everything,
-    /// What any follower needs.
+    /// Retains the entries that any follower still needs.
     Slots {
-        /// But no more than so many bytes, if so.
+        /// An optional limit on the number of bytes retained.
         at_most_bytes: Option<u64>,
     },
-    /// So many of the latest entries.
+    /// Retains the given number of recent entries.
     Entries(u64),
-    /// So many of the latest bytes.
+    /// Retains the given number of bytes of recent entries.
     Bytes(u64),
 }
 
@@ -204,122 +217,129 @@ impl Default for Retention {
 }
 
 impl Retention {
-    /// Whether anything is ever dropped.
+    /// Returns whether entries are ever dropped from the log.
     pub(super) fn drops(&self) -> bool {
         self.keep != Keep::Everything
     }
 
-    /// How long files are; `None`: there is one.
+    /// Returns the size of each log file, or `None` if the log is a single file.
     pub(super) fn segment_bytes(&self) -> Option<u64> {
         self.drops().then_some(self.segment_bytes)
     }
 }
 
-/// How a replica is set up that the log can't bring up.
+/// The method for initialising a replica that cannot catch up from the log.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Setup {
-    /// With a consistent copy, bound to a position in the log.
+    /// Uses a consistent copy that corresponds to a position in the log.
     #[default]
     Snapshot,
-    /// With rows copied as they change, and the position after the last of them: wrong, and shown to be.
+    /// Copies rows while they are changing, and uses the log position after the last row. This is
+    /// incorrect and exists to demonstrate the problem.
     CopyFiles,
 }
 
 impl Setup {
-    /// Both, with their names.
+    /// All variants with their names.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("snapshot", Self::Snapshot),
         ("copy-files", Self::CopyFiles),
     ];
 }
 
-/// What becomes of writes that are cut off a replica's log because its leader does not have them.
+/// The policy for writes that are truncated from a replica's log because its leader does not have
+/// them.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Rewound {
-    /// They are thrown away.
+    /// The writes are discarded.
     #[default]
     Discard,
-    /// They are kept beside the log, for a person.
+    /// The writes are saved next to the log for manual inspection.
     Park,
 }
 
 impl Rewound {
-    /// Both, with their names.
+    /// All variants with their names.
     pub const CATALOG: &'static [(&'static str, Self)] =
         &[("discard", Self::Discard), ("park", Self::Park)];
 }
 
-/// The outside store that a leader writes to.
+/// The settings of the external store that a leader writes to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Outside {
-    /// Its node.
+    /// The store's node.
     pub node: NodeId,
-    /// Whether it refuses what a past leader writes.
+    /// Whether the store rejects writes from former leaders.
     pub fencing: bool,
 }
 
-/// Where a client sends its reads; writes always go to the leader. See [`routing`](super::routing).
+/// The policy for routing a client's reads. Writes always go to the leader. See
+/// [`routing`](super::routing).
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Routing {
-    /// To the leader.
+    /// Reads go to the leader.
     #[default]
     Leader,
-    /// To a follower drawn anew for each read.
+    /// Each read goes to a randomly chosen follower.
     AnyFollower,
-    /// To one follower, for good: the one that a hash of its user chooses.
+    /// Reads always go to the same follower, which is selected by a hash of the user.
     StickyFollower,
-    /// To a follower, as far as a guard allows.
+    /// Reads go to a follower if a guard allows it.
     Guarded(Guarded),
 }
 
-/// Reads at followers, with a guard.
+/// The settings for reading from followers, subject to a guard.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub struct Guarded {
-    /// Which followers.
+    /// The rule for choosing a follower.
     pub followers: Choice,
-    /// Which reads they don't get, or not at once.
+    /// The condition under which a read is delayed or not sent to a follower.
     pub guard: Guard,
-    /// How long a client waits for a follower before it asks the next one; a sticky client stays with that. `None`: as long as
-    /// [calls are repeated](super::Settings::retry_after), and a sticky client never moves.
+    /// How long a client waits for a follower before trying the next one. A sticky client then
+    /// stays with the new follower. If this is `None`, the client uses the [retry
+    /// interval](super::Settings::retry_after) and a sticky client never changes follower.
     pub elsewhere_after: Option<Span>,
 }
 
-/// Which follower.
+/// The rule for choosing the follower that serves a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Choice {
-    /// One drawn anew for each read.
+    /// A follower is chosen at random for each read.
     Any,
-    /// The one that a hash of the user chooses.
+    /// The follower is selected by a hash of the user.
     Sticky,
 }
 
-/// What keeps a read away from a follower.
+/// A condition that prevents a follower from serving a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Guard {
-    /// Nothing.
+    /// Followers can serve every read.
     Nothing,
-    /// The user may have changed what is read: the key is [their own](super::ClientConfig::user).
+    /// The key is [owned by the user](super::ClientConfig::user), who may therefore have changed
+    /// it.
     OwnData,
-    /// The client has written to the same group of replicas, and not so long ago.
+    /// The client has written to the same replica group within the given time.
     AfterWrite(Span),
-    /// The follower is not known to be so fresh.
+    /// The follower is not known to be sufficiently up to date.
     LagCap {
-        /// No read may be out of date by more than this when it begins.
+        /// The maximum staleness of a read at the time it begins.
         lag_max: Span,
-        /// How often all replicas are asked how far they are.
+        /// The interval at which all replicas are polled for their positions.
         ask_every: Span,
     },
-    /// The follower has not got as far as the client has seen, and does not get there in time.
+    /// The follower is behind the position that the client has seen, and does not catch up in time.
     Token {
-        /// How long a read may wait at a follower before it goes on to the leader; none: it goes on at once.
+        /// The time that a read may wait at a follower before it is sent to the leader. If this is
+        /// zero, the read does not wait.
         patience: Span,
-        /// Whether the devices of a user [share](super::sharing) their tokens, through the store of the cluster.
+        /// Whether a user's devices [share](super::sharing) their tokens through the cluster's
+        /// token store.
         shared: bool,
     },
 }
 
 impl Routing {
-    /// What it says of followers; `None` where they get no reads.
+    /// Returns the settings for reading from followers, or `None` if followers serve no reads.
     pub(super) const fn at_followers(self) -> Option<Guarded> {
         let followers = match self {
             Self::Leader => return None,
@@ -334,7 +354,8 @@ impl Routing {
         })
     }
 
-    /// How long a read may wait at a replica that has not got so far; `None` where reads carry no token.
+    /// Returns how long a read may wait for a replica to catch up, or `None` if reads carry no
+    /// token.
     pub(super) const fn patience(self) -> Option<Span> {
         match self {
             Self::Guarded(Guarded {
@@ -345,7 +366,7 @@ impl Routing {
         }
     }
 
-    /// Whether the devices of a user share their tokens.
+    /// Returns whether a user's devices share their tokens.
     pub const fn is_shared(self) -> bool {
         matches!(
             self,
@@ -356,7 +377,7 @@ impl Routing {
         )
     }
 
-    /// The same without what is not needed to say where reads go.
+    /// Returns the same routing policy with any guard removed.
     #[must_use]
     pub fn plainer(self) -> Self {
         match self {

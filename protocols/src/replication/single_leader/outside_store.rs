@@ -1,9 +1,10 @@
-//! An outside store: something that is written by whoever leads, and knows nothing of the replicas: a cache, a search index, an
-//! object store, another department's database.
+//! An external store that the current leader writes to and that knows nothing about the replicas,
+//! such as a cache, a search index, an object store or another department's database.
 //!
-//! It is fed as a follower is: it [joins](Message::Join) the leader, is shipped what is acknowledged, and says what it has. But it
-//! has no log, and so it can't take back what it once took. Users are answered when the outside store has their write, too, so what
-//! was acknowledged can be found there.
+//! The store receives entries in the same way as a follower. It [joins](Message::Join) the leader,
+//! receives acknowledged entries, and reports its position. However, it has no log, so it cannot
+//! undo a write that it has accepted. Users receive a response only once the external store also
+//! has their write, so every acknowledged write can be found there.
 //!
 //! ```text
 //!   n0 (leads, epoch 1)     n1                       outside store
@@ -11,40 +12,47 @@
 //!     ║ pauses               │                        │
 //!     ║                      │ leads, epoch 2         │
 //!     ║                      ├─ append 9 (epoch 2) ──►│ price = 12; token 2 is durable
-//!     ║ goes on              │                        │
+//!     ║ resumes              │                        │
 //!     ├─ append 8 (epoch 1) ─┼───────────────────────►│ with fencing: 1 is less than 2
 //!     │◄─────────────────────┼──────────── outdated 2 ┤
-//!     │ leads no more        │                        │ without: price = 11, and nobody hears that this is the past
+//!     │ steps down           │                        │ without: price = 11, and the stale write goes unnoticed
 //! ```
 //!
 //! # Fencing tokens
 //!
-//! A leader that was paused does not know that another leads. No lock and no lease keeps it from writing: between its last look at
-//! a clock and its write it may have slept for a minute. Only who receives the write can refuse it. So each write carries a number that
-//! grows with each leader, the **fencing token**, and the store takes nothing with a lower one than it has seen (DDIA chapter 8, "Fencing
-//! tokens"; Kleppmann, *How to do distributed locking*, 2016). Here it is the epoch. ZooKeeper's `zxid` and etcd's
-//! revision serve as well (the version of an etcd key does not: it begins anew when the key is deleted); HDFS's journal nodes take epochs,
-//! as these replicas do.
+//! A leader that was paused does not know that it has been replaced. Neither a lock nor a lease can
+//! stop it from writing, because it may pause for a minute between checking its clock and sending
+//! the write. Only the recipient can reject the write. Each write therefore carries a **fencing
+//! token**, a number that increases with each new leader, and the store rejects tokens lower than
+//! the highest that it has seen (DDIA chapter 8, "Fencing tokens"; Kleppmann, *How to do
+//! distributed locking*, 2016). Here the token is the epoch, as it is for HDFS's journal nodes.
+//! ZooKeeper's `zxid` and etcd's revision also work, but the version of an etcd key does not,
+//! because it restarts when the key is deleted.
 //!
-//! # Numbers that come back
+//! # Reused identifiers
 //!
-//! What was acknowledged and lost in a failover is still here: nobody can tell an outside store that it never was. Where the lost write
-//! was a row with a [number that the database gave](crate::kv::Operation::Create), the next leader gives the same number to another row,
-//! and what is kept outside under that number belongs to the wrong one. (At GitHub, in September 2012, a MySQL replica that was behind was
-//! promoted, and reused keys that Redis still knew: some users saw what belonged to others.)
+//! A write that was acknowledged and then lost in a failover remains in the external store, which
+//! cannot be told to undo it. If the lost write was a row with a [database-assigned
+//! number](crate::kv::Operation::Create), the next leader assigns the same number to another row.
+//! The external data under that number then belongs to the wrong row. This happened at GitHub in
+//! September 2012, when a lagging MySQL replica was promoted and reused keys that were still in
+//! Redis, so that some users saw other users' data.
 //!
 //! # Invariants
 //!
-//! 1. With fencing, nothing is taken from an epoch lower than the highest that has ever been heard of. That one is durable before
-//!    anybody is answered in it.
-//! 2. Of one leader, each entry is taken once and in order.
-//! 3. What is confirmed is durable.
+//! 1. With fencing, the store accepts nothing from an epoch lower than the highest that it has ever
+//!    seen. The store makes that epoch durable before sending any response in that epoch.
+//! 2. The entries of each leader are applied exactly once and in order.
+//! 3. Every confirmed entry is durable.
 //!
-//! # What real systems do and this does not
+//! # Differences from real systems
 //!
-//! - Most caches and indexes are fed through a queue, and users do not wait for them. (Then they are late besides.)
-//! - Users may write to it, too, and nothing keeps these writes and the leader's apart.
-//! - A leader whose log was cut at its front can't bring up an outside store that lacks what is gone.
+//! - Most real caches and indexes are fed through a queue, and users do not wait for them, so they
+//!   also lag behind.
+//! - In real systems, users may also write to the store directly, and nothing isolates those writes
+//!   from the leader's.
+//! - Here, a leader that has dropped old log entries cannot update an external store that still
+//!   needs them.
 
 use std::collections::BTreeMap;
 
@@ -67,19 +75,20 @@ use crate::storage::{
 
 pub use super::options::Outside;
 
-/// Where the token stands, and the last entry that was taken. Users' keys begin with another letter.
+/// The key under which the fencing token and the last accepted entry are stored. User keys have a
+/// different prefix.
 const TOKEN_KEY: &[u8] = b"mt";
 
-/// An outside store. See the [module](self).
+/// An external store that is fed by the leader. See the [module](self) documentation.
 #[derive(Clone)]
 pub struct OutsideStore {
     config: OutsideStoreConfig,
     engine: Box<dyn Engine>,
-    /// The highest epoch that anybody has led in who has written here.
+    /// The highest epoch of any leader that has written to the store.
     token: Epoch,
-    /// The last entry that was taken, whoever shipped it.
+    /// The last entry accepted from any leader.
     last: EntryId,
-    /// Who ships here, in which epoch, and how much of it was taken.
+    /// The epoch and the last accepted entry of each leader that ships entries to the store.
     leaders: BTreeMap<NodeId, (Epoch, EntryId)>,
 }
 
@@ -111,7 +120,8 @@ impl NodeRole<Node> for OutsideStore {
                     self.on_append((from, epoch), &entries, cx)?;
                 }
             }
-            // It has no log to cut. What its leader does not have stays, and it goes on after what both have.
+            // The store has no log to truncate. It keeps the writes that the leader lacks, and
+            // continues after the last common entry.
             Message::Rewind { epoch, end, of, .. } => {
                 if self.admits(from, epoch, cx)? {
                     let both = EntryId {
@@ -121,7 +131,8 @@ impl NodeRole<Node> for OutsideStore {
                     self.join((from, epoch), both, cx);
                 }
             }
-            // What it lacks is gone from the log, and nobody can bring it up.
+            // The entries that the store lacks have been dropped from the log, so it cannot catch
+            // up.
             Message::LogGone { .. } => {}
             Message::Read { call, key, .. } => self.answer(from, (call, &key), cx)?,
             Message::LongRead(long) => {
@@ -153,7 +164,7 @@ impl Inspect for OutsideStore {
         })
     }
 
-    /// What users find in it.
+    /// Returns the data that users can read from the store.
     fn contents(&mut self, disk: &mut dyn Disk) -> Option<Vec<(Bytes, Bytes)>> {
         let mut rows = Vec::new();
         let (all, forward) = (Bounds::default(), ScanDirection::Forward);
@@ -183,7 +194,8 @@ impl OutsideStore {
         Ok(())
     }
 
-    /// Whether it listens to the leader of an epoch. One that it has not heard of is durable before anything else is done.
+    /// Returns whether the store accepts messages from the leader of `epoch`. A new epoch is made
+    /// durable before anything else happens.
     fn admits(&mut self, leader: NodeId, epoch: Epoch, cx: &mut Cx<'_>) -> Result<bool, Halt> {
         if epoch > self.token {
             self.token = epoch;
@@ -204,7 +216,8 @@ impl OutsideStore {
         Ok(!checks)
     }
 
-    /// A leader ships from here on what comes after `have`, if its log has that; else it says where the two part.
+    /// Asks a leader to ship the entries after `have`. If that entry is not in the leader's log,
+    /// the leader reports where its log and the store diverge.
     fn join(&mut self, (leader, epoch): (NodeId, Epoch), have: EntryId, cx: &mut Cx<'_>) {
         self.leaders.insert(leader, (epoch, have));
         let join = Message::Join {
@@ -215,7 +228,8 @@ impl OutsideStore {
         cx.send(leader, join);
     }
 
-    /// How much was taken of this leader in this epoch; `None`: it has just begun, and now hears what is here.
+    /// Returns the last entry accepted from this leader in this epoch. If the leader is new, sends
+    /// it the store's position and returns `None`.
     fn taken_of(&mut self, leader: (NodeId, Epoch), cx: &mut Cx<'_>) -> Option<EntryId> {
         match self.leaders.get(&leader.0) {
             Some((epoch, taken)) if *epoch == leader.1 => Some(*taken),
@@ -233,7 +247,7 @@ impl OutsideStore {
         if shipped == taken.index {
             confirm(leader, taken.index, cx);
         } else {
-            // Something was lost, or the leader does not know what it has shipped.
+            // A message was lost, or the leader has lost track of what it has shipped.
             self.join(leader, taken, cx);
         }
     }
@@ -272,7 +286,7 @@ impl OutsideStore {
         Ok(())
     }
 
-    /// Makes changes durable, with the token and the last entry.
+    /// Durably writes `changes`, together with the fencing token and the last accepted entry.
     fn write(&mut self, mut changes: Vec<Change>, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let row = encode(self.token, self.last);
         changes.push(Change::Put(Bytes::from_static(TOKEN_KEY), row));
@@ -293,7 +307,7 @@ fn confirm((leader, epoch): (NodeId, Epoch), index: LogIndex, cx: &mut Cx<'_>) {
     );
 }
 
-/// Whether a change is about a user's key, and not about one that replicas keep for themselves.
+/// Returns whether a change affects a user key, as opposed to a key that replicas use internally.
 fn is_users(change: &&Change) -> bool {
     match change {
         Change::Put(key, _) | Change::Delete(key) => user_key(key).is_some(),
@@ -301,7 +315,7 @@ fn is_users(change: &&Change) -> bool {
     }
 }
 
-/// Token u64 · last entry u64 · its epoch u64, little-endian.
+/// Encodes the token, the last entry's index and its epoch, each as a little-endian u64.
 fn encode(token: Epoch, last: EntryId) -> Bytes {
     let numbers = [token.0, last.index.0, last.epoch.0];
     let bytes: Vec<u8> = numbers.into_iter().flat_map(u64::to_le_bytes).collect();

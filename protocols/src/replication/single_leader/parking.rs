@@ -1,37 +1,44 @@
-//! What becomes of the writes that a replica cuts off its log because its leader does not have them.
+//! Parking, which saves the writes that a replica truncates from its log because its leader does
+//! not have them.
 //!
-//! An old leader that comes back may have acknowledged them: somebody was told *ok*, and they are gone from the history that all
-//! replicas go on with. They can't be put back by a machine, since others may have written the same keys meanwhile. But a
-//! person can look at them and decide, if they are still there. So a replica may **park** them: it writes them to a file of its own
-//! before it cuts them off.
+//! A former leader that rejoins the group may have acknowledged these writes. Clients received
+//! *ok*, yet the writes are missing from the history that all replicas now follow. The writes
+//! cannot be reapplied automatically, because other clients may have written the same keys in the
+//! meantime, but an operator can still review them if they are preserved. A replica can therefore
+//! **park** them by writing them to a separate file before it truncates its log.
 //!
 //! ```text
-//!   log of the old leader     1 2 3 4┊5 6        5 and 6 are not in the new leader's
+//!   log of the old leader     1 2 3 4┊5 6        5 and 6 are not in the new leader's log
 //!                                    ┊
-//!   1. parked.log             5 6, synced        a crash here: the log has them still, and is rewound again
-//!   2. the log is cut         1 2 3 4
+//!   1. parked.log             5 6, synced        after a crash here, the log still has them and is rewound again
+//!   2. the log is truncated   1 2 3 4
 //! ```
 //!
-//! # What holds
+//! # Invariants
 //!
-//! - What is cut off is durable in [`FILE_NAME`] before the log is cut, so that after a crash at any moment it is in one of the
-//!   two, or in both.
-//! - What is cut off twice, since a crash came between the two, is parked once: an entry's place and epoch name it for all time.
-//! - No more is parked than [`PARKED_MAX`] says. What has no room is cut off all the same, as without a parking place, and is
-//!   [noted](super::Note::Parked) as thrown away. Nobody but a person makes room: by taking the file away.
-//! - What elected leaders write for themselves is nobody's write, and is not parked.
+//! - Truncated writes are durable in [`FILE_NAME`] before the log is truncated, so after a crash at
+//!   any moment they are in at least one of the two files.
+//! - A write that is truncated twice, because of a crash between the two steps, is parked only
+//!   once. An entry's index and epoch identify it permanently.
+//! - The parked writes never exceed [`PARKED_MAX`]. Writes that do not fit are still truncated, as
+//!   if parking were disabled, and are [noted](super::Note::Parked) as discarded. Only an operator
+//!   can free space, by removing the file.
+//! - Entries that elected leaders write for their own purposes are not user writes and are not
+//!   parked.
 //!
-//! The file is framed as [`frame`](crate::storage::frame) says, with the magic `seedpark` and version 1; each frame is an entry
-//! as the [log](crate::replication::log) has it. Copies and rebuilt engines leave it alone.
+//! The file uses the format described in [`frame`](crate::storage::frame), with the magic string
+//! `seedpark` and version 1. Each frame holds one entry, encoded as in the
+//! [log](crate::replication::log). Installing a copy or rebuilding the engine does not affect the
+//! file.
 //!
-//! # What real systems do, and this does not
+//! # Differences from real systems
 //!
-//! MongoDB writes such documents to files in a directory `rollback/` (before 4.0 no more than 300 MB of them).
-//! MySQL has *errant transactions* in the binary log of the old primary, which stays where it is, and people look for them
-//! there; PostgreSQL's `pg_rewind` keeps nothing.
-//! A replica that was away for so long that its leader's log does not reach back to where the two part can't tell what is lost:
-//! it takes a copy and parks nothing, as MongoDB's initial sync does. Nor is there anything to be parked of what a replica has dropped
-//! from its own log already.
+//! MongoDB writes such documents to files in a `rollback/` directory (limited to 300 MB before
+//! version 4.0). MySQL leaves *errant transactions* in the old primary's binary log, where
+//! operators can look for them. PostgreSQL's `pg_rewind` keeps nothing. Here, a replica cannot
+//! determine which writes are lost if its leader's log no longer reaches back to the point of
+//! divergence. It then takes a copy and parks nothing, like MongoDB's initial sync. Entries that a
+//! replica has already dropped from its own log cannot be parked either.
 
 use std::collections::BTreeMap;
 
@@ -45,23 +52,23 @@ use crate::storage::{Change, EngineError};
 
 pub use super::options::Rewound;
 
-/// The file's name.
+/// The name of the file that holds parked writes.
 pub const FILE_NAME: &str = "parked.log";
 
-/// How much a replica parks, at the most.
+/// The maximum amount of data that a replica parks.
 pub const PARKED_MAX: Limit = Limit {
     entries: 4_096,
     bytes: 1 << 20,
 };
 
-/// What the header of the file says.
+/// The header fields that identify the parking file.
 const FILE_KIND: FileKind = FileKind {
     magic: *b"seedpark",
     version: 1,
     name: "writes that were cut off a log",
 };
 
-/// How many of them the line on what a replica is doing names.
+/// The maximum number of parked keys listed in a replica's status line.
 const NAMED_MAX: usize = 3;
 
 /// The writes that a replica has parked.
@@ -74,7 +81,7 @@ pub(super) struct Parking {
 }
 
 impl Parking {
-    /// Opens the file, or makes it.
+    /// Opens or creates the parking file.
     pub(super) fn open(disk: &mut dyn Disk, most: Limit) -> Result<Self, EngineError> {
         let mut entries = BTreeMap::new();
         let mut read = |_, payload: &[u8]| {
@@ -95,8 +102,8 @@ impl Parking {
         })
     }
 
-    /// Writes entries down that are not there yet, as far as there is room. Returns how many of all of them are there now; durable
-    /// they are once [`Parking::sync`] has returned.
+    /// Appends the entries that are not already parked, as long as there is room. Returns how many
+    /// of `entries` are now parked. They are durable once [`Parking::sync`] has returned.
     pub(super) fn add(
         &mut self,
         disk: &mut dyn Disk,
@@ -123,12 +130,12 @@ impl Parking {
         self.file.sync(disk)
     }
 
-    /// What is there, for people, by epoch and place.
+    /// Returns the parked writes for display, sorted by epoch and index.
     pub(super) fn writes(&self) -> Vec<ParkedWrite> {
         self.entries.values().filter_map(parked_write).collect()
     }
 
-    /// One short line on what is there; empty for nothing.
+    /// Returns a short description of the parked writes, or an empty string if there are none.
     pub(super) fn doing(&self) -> String {
         let keys = self.entries.values().filter_map(parked_write);
         let keys: Vec<String> = keys
@@ -147,7 +154,8 @@ impl Parking {
     }
 }
 
-/// A parked entry as its client wrote it; `None` for what is nobody's write.
+/// Converts an entry to the write that its client made, or returns `None` if the entry is not a
+/// user write.
 pub(super) fn parked_write(entry: &Entry) -> Option<ParkedWrite> {
     let (key, value) = match &entry.proposal.change {
         Change::Put(key, value) => (key, Some(value.clone())),
@@ -162,7 +170,8 @@ pub(super) fn parked_write(entry: &Entry) -> Option<ParkedWrite> {
     })
 }
 
-/// What the disk of a replica that is down has parked; nothing where the file can't be read.
+/// Reads the parked writes from the disk of a replica that is down. The result is empty if the file
+/// cannot be read.
 pub fn on_disk(disk: &mut dyn Disk) -> Vec<ParkedWrite> {
     let opened = Parking::open(disk, PARKED_MAX);
     opened.map_or(Vec::new(), |parking| parking.writes())

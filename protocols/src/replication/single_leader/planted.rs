@@ -1,78 +1,106 @@
-//! Bugs on purpose.
+//! Deliberately injected bugs.
 
-/// A bug that is there on purpose, for proving that checkers find it. **For tests only.**
+/// A bug that is injected deliberately to prove that the checkers detect it. **For tests only.**
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Planted {
     /// No bug.
     #[default]
     Nothing,
-    /// The leader acknowledges a write before its log is durable: durability falls when it crashes.
+    /// The leader acknowledges a write before its log is durable, so durability is violated when it
+    /// crashes.
     AckBeforeSync,
-    /// A follower never applies the first entry that it is sent after it has asked for what it lacks: convergence falls.
+    /// A follower never applies the first entry that it receives after requesting missing entries,
+    /// which violates convergence.
     SkipEntryAfterReconnect,
-    /// The leader answers reads from a snapshot that it renews at each heartbeat: read-your-writes-in-real-time falls.
+    /// The leader serves reads from a snapshot that it renews at each heartbeat, which violates
+    /// read-your-writes-in-real-time.
     StaleLeaderReads,
-    /// A leader that restarts takes all of its log for confirmed: a retry is acknowledged that no follower has.
+    /// A restarted leader treats its whole log as confirmed, so it acknowledges a retried write
+    /// that no follower has.
     TrustLogAfterRestart,
-    /// A follower says that entries are durable once they are written: a crash of both loses what was acknowledged.
+    /// A follower reports entries as durable as soon as they are written, so acknowledged writes
+    /// are lost if both the follower and the leader crash.
     ConfirmBeforeSync,
-    /// A member does not make its votes durable: after a crash it votes once more in the same epoch.
+    /// A member does not make its votes durable, so it can vote again in the same epoch after a
+    /// crash.
     ForgetVotes,
-    /// A member votes for whoever asks first, however short its log is: acknowledged writes are lost.
+    /// A member votes for the first candidate to ask, however short that candidate's log is, so
+    /// acknowledged writes are lost.
     VoteForAnybody,
-    /// A follower takes entries of a new leader without joining it: logs part.
+    /// A follower accepts entries from a new leader without joining it, so the logs diverge.
     TakeWithoutJoining,
-    /// A member applies what is durable in its log, acknowledged or not: what readers saw is taken back.
+    /// A member applies durable entries even if they are not acknowledged, so values that readers
+    /// have seen are rolled back.
     ApplyUnacknowledged,
-    /// Who rewinds its log keeps its state as it was: replicas diverge.
+    /// A replica that rewinds its log keeps its old state, so the replicas diverge.
     KeepStateInRewind,
-    /// An arbiter does not make durable whom it appoints: after a crash it may appoint another in the same epoch.
+    /// An arbiter does not make its appointments durable, so it may appoint a second leader in the
+    /// same epoch after a crash.
     ForgetAppointments,
-    /// An arbiter appoints whoever answers first: acknowledged writes are lost.
+    /// An arbiter appoints the first replica to respond, so acknowledged writes are lost.
     AppointWhoAnswersFirst,
-    /// A leader hands over at once, whatever the other one lacks: acknowledged writes are lost.
+    /// A leader hands over without waiting for its successor to catch up, so acknowledged writes
+    /// are lost.
     HandOverAtOnce,
-    /// A restarted follower serves for 20 heartbeats before it applies what its log holds: monotonic reads fall.
+    /// A restarted follower serves reads for 20 heartbeats before replaying its log, which violates
+    /// monotonic reads.
     ServeBeforeReplay,
-    /// A replica answers reads that carry a token at once, however far it is: read-your-writes falls.
+    /// A replica answers reads that carry a token without waiting to catch up, which violates
+    /// read-your-writes.
     IgnoreToken,
-    /// A replica holds tokens against what it has written, and answers from what it has applied: read-your-writes falls.
+    /// A replica compares tokens with its written position but serves reads from its applied state,
+    /// which violates read-your-writes.
     CompareTokenWithWritten,
-    /// A client takes what followers said of themselves for what they are now: reads are older than the cap on lag.
+    /// A client treats followers' old position reports as current, so reads are staler than the lag
+    /// limit allows.
     TrustLateReports,
-    /// A client forgets what the writer of a value had seen: consistent-prefix falls across groups.
+    /// A client ignores the positions that a value's writer had seen, which violates
+    /// consistent-prefix across groups.
     ForgetDependencies,
-    /// A store of tokens keeps the last that it was given instead of the furthest: read-your-writes-across-devices falls.
+    /// A token store keeps the most recently received token instead of the most advanced, which
+    /// violates read-your-writes-across-devices.
     KeepLatestToken,
-    /// Workers do not wait for others that change the same key: replicas diverge.
+    /// Workers do not wait for other workers that change the same key, so the replicas diverge.
     ApplyConflictsApart,
-    /// A follower that lags on purpose applies all that it has when it restarts: the mistake is in it, too.
+    /// A deliberately delayed follower applies its whole log when it restarts, including the
+    /// mistake that the delay should protect against.
     ForgetDelay,
-    /// A copy is bound to the entry after the one that it belongs to: its taker lacks that entry for ever.
+    /// A copy is labelled with a log position that is one entry too high, so its recipient never
+    /// applies that entry.
     BindCopyTooLate,
-    /// A replica drops what it has applied from its log, though its engine may lose it: it does not come up after a crash.
+    /// A replica drops applied entries from its log before they are durable in its engine, so it
+    /// cannot recover from a crash.
     DropBeforeCheckpoint,
-    /// What a crash has left of putting a copy in its place is taken for a replica.
+    /// A copy whose installation was interrupted by a crash is treated as valid replica state.
     ForgetHalfCopy,
-    /// A leader counts copies of past epochs' entries, as in figure 8 of the Raft paper: what was acknowledged is overwritten.
+    /// A leader commits entries from earlier epochs by counting replicas, as in figure 8 of the
+    /// Raft paper, so acknowledged writes are overwritten.
     CountPastEpochs,
-    /// A member tells its vote before it is durable: after a crash between the two it votes once more in the same epoch.
+    /// A member sends its vote before making it durable, so it can vote again in the same epoch if
+    /// it crashes in between.
     VoteBeforeSync,
-    /// A leader lets who joins keep one entry more of an epoch than it has itself: logs part.
+    /// A leader lets a joining follower keep one entry beyond the leader's last entry of an epoch,
+    /// so the logs diverge.
     RewindOneShort,
-    /// Who rewinds cuts its log before what it parks is durable: after a crash between the two it is nowhere.
+    /// A rewinding replica truncates its log before the parked writes are durable, so a crash in
+    /// between loses them.
     CutBeforeParked,
-    /// A long read answers with what was applied while it lasted: no moment had that answer where it says.
+    /// A long read returns data that was applied while it was running, so the result does not match
+    /// the position that it reports.
     ReadWhatIsAppliedMeanwhile,
-    /// A replica never releases the snapshots of long reads: its engine keeps old versions for ever.
+    /// A replica never releases the snapshots of long reads, so its engine keeps old versions
+    /// indefinitely.
     KeepSnapshots,
-    /// An outside store with fencing takes what a past leader writes: it holds something else than the replicas from then on.
+    /// An external store with fencing accepts writes from a former leader, so it diverges from the
+    /// replicas.
     IgnoreFencingToken,
-    /// An outside store does not make the highest fencing token durable: after a crash it takes what a past leader writes.
+    /// An external store does not make the highest fencing token durable, so it accepts writes from
+    /// a former leader after a crash.
     ForgetFencingToken,
-    /// An arbiter appoints another leader first and has the old one switched off then: for a moment both lead.
+    /// An arbiter appoints a new leader before powering off the old one, so both lead for a moment.
     AppointBeforeOff,
-    /// A member says that it would vote though it hears a leader: who was cut off and comes back unseats that one.
+    /// A member grants a pre-vote although it is in contact with a leader, so a member that returns
+    /// from a partition deposes that leader.
     PreVoteThoughLed,
 }

@@ -1,4 +1,4 @@
-//! How far a follower is, as whoever ships to it knows.
+//! A follower's progress, as tracked by the replica that ships entries to it.
 
 use std::collections::VecDeque;
 
@@ -10,42 +10,46 @@ use super::replica_core::Core;
 use super::{Cx, Handled};
 use crate::replication::log::{Limit, LogIndex};
 
-/// Who is shipped the log.
+/// The kind of node that receives the log.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum FollowerKind {
-    /// A replica that follows whoever ships.
+    /// A regular follower of this replica.
     Own,
-    /// One that follows another as a rule, and has come since that one is silent: nobody waits for it.
+    /// A follower that normally follows another replica, but has switched to this one because its
+    /// usual upstream is silent. Writes do not wait for this follower.
     Guest,
-    /// No replica: it gets what is acknowledged, and users are answered when it has that.
+    /// An external store. It receives only acknowledged entries, and users receive their responses
+    /// once it has them.
     OutsideStore,
 }
 
-/// What is known of one follower, or taken for granted until it is heard of.
+/// The known state of one follower, or the assumed state until the follower responds.
 #[derive(Clone, Debug)]
 pub(super) struct FollowerProgress {
     pub(super) node: NodeId,
     pub(super) kind: FollowerKind,
-    /// Whether anything was sent to it since the last heartbeat was due.
+    /// Whether anything has been sent to the follower since the last heartbeat was due.
     pub(super) was_sent_something: bool,
-    /// Its log goes together with this one's. So it is unless the leader was elected; then the follower has to join.
+    /// Whether the follower's log is known to be consistent with this replica's. This is assumed
+    /// unless the leader was elected, in which case the follower must join first.
     pub(super) is_joined: bool,
     /// The next entry to send.
     next: LogIndex,
-    /// Its log is durable to here.
+    /// The position up to which the follower's log is durable.
     pub(super) acknowledged: LogIndex,
-    /// It has everything up to here at the level that is waited for before anything is committed.
+    /// The position up to which the follower has reached the level required for committing entries.
     pub(super) confirmed: LogIndex,
-    /// Readers see everything up to here there, as far as anybody waits for that after the commit.
+    /// The position up to which entries are visible to readers on the follower. This is used if
+    /// committed writes must wait until they are visible.
     pub(super) applied: LogIndex,
-    /// When it was last heard of.
+    /// The time of the last message from the follower.
     pub(super) heard_at: LocalInstant,
-    /// What was sent and not acknowledged, oldest first.
+    /// The batches that have been sent but not acknowledged, oldest first.
     in_flight: VecDeque<Batch>,
     in_flight_bytes: u64,
 }
 
-/// A batch on its way.
+/// A batch of entries in flight.
 #[derive(Clone, Copy, Debug)]
 struct Batch {
     last: LogIndex,
@@ -53,7 +57,7 @@ struct Batch {
 }
 
 impl FollowerProgress {
-    /// The follower has everything up to `have`.
+    /// Creates the state of a follower that has all entries up to `have`.
     pub(super) fn at(node: NodeId, have: LogIndex, now: LocalInstant) -> Self {
         Self {
             node,
@@ -70,7 +74,7 @@ impl FollowerProgress {
         }
     }
 
-    /// Nothing is known of the follower, and it has to join first.
+    /// Creates the state of a follower whose position is unknown and which must join first.
     pub(super) fn not_joined(node: NodeId, now: LocalInstant) -> Self {
         Self {
             is_joined: false,
@@ -78,7 +82,8 @@ impl FollowerProgress {
         }
     }
 
-    /// A follower that this leader was not told of has everything up to `have`.
+    /// Creates the state of a guest follower, which is not in this leader's configuration and has
+    /// all entries up to `have`.
     pub(super) fn guest(node: NodeId, have: LogIndex, now: LocalInstant) -> Self {
         Self {
             kind: FollowerKind::Guest,
@@ -86,7 +91,8 @@ impl FollowerProgress {
         }
     }
 
-    /// The outside store, if there is one. It has to join first, too.
+    /// Creates the state of the external store, if there is one. Like a follower, it must join
+    /// first.
     pub(super) fn outside_store(core: &Core, now: LocalInstant) -> Option<Self> {
         core.config
             .settings
@@ -97,7 +103,8 @@ impl FollowerProgress {
             })
     }
 
-    /// What it lacks after `have` is gone from the log. It is told so, and shipped nothing before it has a copy.
+    /// Notifies the follower that the entries after `have` have been dropped from the log. No more
+    /// entries are shipped to the follower until it has received a copy of the state.
     pub(super) fn lacks_log(&mut self, core: &Core, have: LogIndex, cx: &mut Cx<'_>) {
         self.is_left_behind(core);
         self.confirmed = self.confirmed.min(have);
@@ -106,7 +113,8 @@ impl FollowerProgress {
         cx.send(self.node, Message::LogGone { epoch, have });
     }
 
-    /// The next entry that it needs is gone. It finds out at the next heartbeat, which speaks of more than it has.
+    /// Records that the next entry the follower needs has been dropped. The follower finds out from
+    /// the next heartbeat, which reports a position beyond its own.
     fn is_left_behind(&mut self, core: &Core) {
         self.is_joined = false;
         self.next = core.log.before().index.next();
@@ -123,14 +131,16 @@ impl FollowerProgress {
         cx.send(self.node, heartbeat);
     }
 
-    /// It confirms everything up to here; whether that is news.
+    /// Records that the follower has confirmed all entries up to `to`, and returns whether its
+    /// confirmed position advanced.
     pub(super) fn confirm(&mut self, to: LogIndex) -> bool {
         let is_news = to > self.confirmed;
         self.confirmed = self.confirmed.max(to);
         is_news
     }
 
-    /// Readers see everything up to here there; whether that is news.
+    /// Records that entries up to `to` are visible to readers on the follower, and returns whether
+    /// its applied position advanced.
     pub(super) fn shows(&mut self, to: LogIndex) -> bool {
         let is_news = to > self.applied;
         self.applied = self.applied.max(to);
@@ -141,14 +151,17 @@ impl FollowerProgress {
         self.next.before().since(self.acknowledged)
     }
 
-    /// Whether more may be sent ahead of its acknowledgements. What is longer than the whole window goes alone.
+    /// Returns whether the window allows more unacknowledged data to be sent. Data larger than the
+    /// whole window is sent on its own.
     pub(super) fn has_room(&self, window: Limit) -> bool {
         let fits = self.in_flight_entries() < window.entries && self.in_flight_bytes < window.bytes;
         fits || self.in_flight.is_empty()
     }
 
-    /// Its log is durable to here. `false`: that is old news, overtaken on its way, or the first after a restart of this replica,
-    /// which has taken too much for granted: the follower will find out.
+    /// Records that the follower's log is durable up to `durable`. Returns `false` if `durable` is
+    /// behind the recorded position. This happens if the message was reordered, or if this replica
+    /// overestimated the follower's position after a restart. The follower will detect such an
+    /// overestimate.
     pub(super) fn acknowledges(&mut self, durable: LogIndex) -> bool {
         if durable < self.acknowledged {
             return false;
@@ -164,8 +177,10 @@ impl FollowerProgress {
         true
     }
 
-    /// It has everything up to `have`, and no more. It may stand before what it has acknowledged: when this was overtaken on its
-    /// way, or its disk was replaced. Sending an entry twice does no harm. What it shows it says anew, since it may have restarted.
+    /// Resets the state of a follower that has exactly the entries up to `have`. If the message was
+    /// reordered or the follower's disk was replaced, `have` can be lower than the acknowledged
+    /// position, but sending an entry twice is harmless. The follower may have restarted, so it
+    /// must report its applied position again.
     pub(super) fn begins_after(&mut self, have: LogIndex, now: LocalInstant) {
         *self = Self {
             kind: self.kind,
@@ -174,7 +189,7 @@ impl FollowerProgress {
         };
     }
 
-    /// Sends it what it lacks, as far as the window allows.
+    /// Sends the follower as many missing entries as the window allows.
     pub(super) fn ship(
         &mut self,
         core: &mut Core,

@@ -1,28 +1,31 @@
-//! Reads of what holds *now*: how an elected leader makes sure that it still leads.
+//! Linearizable reads, for which an elected leader confirms that it is still the leader.
 //!
-//! A leader that was cut off does not know it. Meanwhile the others may have elected another, which takes writes that the old one
-//! has never heard of. What it reads in its own state is out of date then, and a client that has seen a newer value elsewhere
-//! sees it gone. So reads at a leader are linearizable only if it makes sure first (DDIA chapter 9, "Linearizable Storage Using
-//! Total Order Broadcast"; Ongaro's thesis, §6.4).
+//! A partitioned leader does not know that it is partitioned. The other members may meanwhile have
+//! elected a new leader, which accepts writes that the old one never sees. The old leader's state
+//! is then stale, and a client that has read a newer value elsewhere sees that value disappear.
+//! Reads at a leader are therefore linearizable only if the leader first confirms its leadership
+//! (DDIA chapter 9, "Linearizable Storage Using Total Order Broadcast"; Ongaro's thesis, §6.4).
 //!
 //! ```text
 //!   client        leader                  members
-//!     ├─ get x ────►│                        │    quorum: one round for all reads that wait. A majority follows this leader
-//!     ├─ get y ────►├─ still-leader 7 ──────►│            yet, so nobody else has led since they came
+//!     ├─ get x ────►│                        │    quorum: one round serves all waiting reads. A majority still follows this
+//!     ├─ get y ────►├─ still-leader 7 ──────►│            leader, so no other has led since the reads arrived
 //!     │             │◄────── still-follower 7┤
-//!     │◄─── x, y ───┤                        │    lease:  what a majority has said holds for a while. Members elect nobody
-//!     ├─ get z ────►│                        │            else for a timeout after they have said it, and the leader
-//!     │◄────── z ───┤ at once                │            trusts it for a little less than that, by its own clock
+//!     │◄─── x, y ───┤                        │    lease:  a majority's confirmation stays valid for a time. Members elect no
+//!     ├─ get z ────►│                        │            other leader for one timeout after confirming, and the leader
+//!     │◄────── z ───┤ at once                │            relies on it for slightly less than that, by its own clock
 //! ```
 //!
-//! - [`Reads::Local`]: it does not make sure (MongoDB's read concern `local`).
-//! - [`Reads::Quorum`]: a message there and back before each answer (etcd, MongoDB's `linearizable`). A read waits for a round that
-//!   begins *after* it has come: what members said before proves nothing.
-//! - [`Reads::Lease`]: no message, and one assumption: no clock runs faster or slower than true time by more than
-//!   [`CLOCK_ERROR_PPM_MAX`]. Where one does, the lease of a leader may outlast the patience of its members. (TiKV and
-//!   YugabyteDB lease so; Spanner measures how wrong its clocks are.)
+//! - [`Reads::Local`] does not confirm leadership (like MongoDB's read concern `local`).
+//! - [`Reads::Quorum`] makes a round trip before each response (like etcd and MongoDB's
+//!   `linearizable`). A read waits for a round that begins *after* the read arrives, because
+//!   earlier confirmations prove nothing.
+//! - [`Reads::Lease`] needs no round trip, but assumes that no clock's rate is off by more than
+//!   [`CLOCK_ERROR_PPM_MAX`]. Otherwise, a leader's lease may outlast its members' election
+//!   timeout. TiKV and YugabyteDB use such leases, while Spanner measures the error of its clocks.
 //!
-//! A member that restarts has forgotten whom it gave its word, and when: with leases it votes for nobody for a timeout.
+//! A restarted member has forgotten which leader it granted a lease to, and when. If leases are
+//! enabled, it therefore does not vote for one election timeout.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -41,35 +44,37 @@ use crate::replication::log::{Call, Epoch};
 
 pub use super::options::Reads;
 
-/// By how much a clock may run too fast or too slow for leases to hold, in millionths.
+/// The maximum clock drift under which leases are safe, in parts per million.
 pub const CLOCK_ERROR_PPM_MAX: u32 = 100_000;
 
-/// A read that waits for a round. There are at most [`WAITING_READS_MAX`]; one more is refused.
+/// A read that is waiting for a confirmation round. At most [`WAITING_READS_MAX`] reads can wait,
+/// and further reads are refused.
 #[derive(Clone, Debug)]
 struct Waiting {
-    /// The first round that proves something to it.
+    /// The first round that can confirm leadership for this read.
     round: u64,
     client: NodeId,
     call: Call,
     key: Bytes,
-    /// How long the read takes then; none: it is answered at once.
+    /// The duration of the read once it starts, or zero if it is answered immediately.
     takes: Span,
 }
 
-/// What a leader knows of who follows it still.
+/// The state of the rounds in which a leader confirms that members still follow it.
 #[derive(Clone, Debug)]
 pub(super) struct Rounds {
     reads: Reads,
-    /// For how long a majority's word holds.
+    /// The time for which a majority's confirmation remains valid.
     lease: Span,
     peers: Arc<[NodeId]>,
-    /// How many rounds have begun.
+    /// The number of rounds started.
     begun: u64,
-    /// Those that no majority has answered, and when they began. A leader that nobody answers steps down, so there are few.
+    /// The rounds that a majority has not yet answered, with their start times. There are only a
+    /// few, because a leader that gets no responses steps down.
     open: VecDeque<(u64, LocalInstant)>,
     /// The latest round that each member has answered.
     answered: BTreeMap<NodeId, u64>,
-    /// The latest that a majority has answered, this leader with it, and when it began.
+    /// The latest round answered by a majority, including this leader, and its start time.
     proven: (u64, Option<LocalInstant>),
     waiting: VecDeque<Waiting>,
 }
@@ -89,7 +94,7 @@ impl Rounds {
         }
     }
 
-    /// Asks all members whether they follow still.
+    /// Starts a round by asking all members whether they still follow this leader.
     fn begin(&mut self, epoch: Epoch, cx: &mut Cx<'_>) {
         self.begun += 1;
         let round = self.begun;
@@ -100,9 +105,9 @@ impl Rounds {
         self.count();
     }
 
-    /// What rounds do a majority's answers prove?
+    /// Determines which rounds a majority has answered.
     fn count(&mut self) {
-        // The leader follows itself; as many others are wanted as make a majority with it.
+        // The leader counts itself, so it needs only enough peers to complete a majority.
         let wanted = self.peers.len().div_ceil(2);
         let proven = match wanted {
             0 => self.begun,
@@ -120,14 +125,15 @@ impl Rounds {
         }
     }
 
-    /// A heartbeat is due: what was asked may have been lost, and a lease wants to be renewed.
+    /// Starts a new round at a heartbeat if the lease needs renewing or if reads are waiting.
+    /// Waiting reads need a new round because the previous request may have been lost.
     pub(super) fn on_heartbeat_due(&mut self, epoch: Epoch, cx: &mut Cx<'_>) {
         if self.reads == Reads::Lease || !self.waiting.is_empty() {
             self.begin(epoch, cx);
         }
     }
 
-    /// The next read that can be answered.
+    /// Removes and returns the next read that can safely be answered.
     fn next_sure(&mut self, now: LocalInstant) -> Option<Waiting> {
         let (proven, began_at) = self.proven;
         let is_leased = self.reads == Reads::Lease
@@ -138,7 +144,7 @@ impl Rounds {
         is_next.then(|| self.waiting.pop_front()).flatten()
     }
 
-    /// It leads no more: whoever waits has to ask another.
+    /// Redirects all waiting reads because this replica is no longer the leader.
     pub(super) fn turn_away(&mut self, cx: &mut Cx<'_>) {
         for read in self.waiting.drain(..) {
             redirect(read.client, read.call, None, cx);
@@ -146,8 +152,9 @@ impl Rounds {
     }
 }
 
-/// For how long a majority's word holds by the leader's clock, where members keep it for a `timeout` by theirs: when the one clock
-/// is too slow and the other too fast, each by as much as may be, the lease is over first.
+/// Returns the lease duration on the leader's clock, given that members honour the lease for
+/// `timeout` on their own clocks. The lease expires on the leader first, even if the leader's clock
+/// runs slow and the members' clocks run fast by the maximum permitted drift.
 fn lease(timeout: Span) -> Span {
     let (million, error) = (1_000_000, u64::from(CLOCK_ERROR_PPM_MAX));
     let millionths = million * (million - error) / (million + error);
@@ -159,7 +166,7 @@ fn redirect(client: NodeId, call: Call, leader: Option<NodeId>, cx: &mut Cx<'_>)
 }
 
 impl Leader {
-    /// A client wants to know what holds now.
+    /// Handles a client's request for the latest value.
     fn on_read_latest(
         &mut self,
         core: &mut Core,
@@ -182,7 +189,7 @@ impl Leader {
             takes,
         });
         self.answer_sure(core, cx)?;
-        // Who comes while a round is under way waits for the next, with all others that do.
+        // Reads that arrive during a round all wait for the next round.
         if is_idle && !self.rounds.waiting.is_empty() {
             self.rounds.begin(core.config.epoch, cx);
             self.answer_sure(core, cx)?;
@@ -190,7 +197,7 @@ impl Leader {
         Ok(())
     }
 
-    /// A member follows still, as it says in a round.
+    /// Handles a member's confirmation, for one round, that it still follows this leader.
     fn on_still_follower(
         &mut self,
         core: &mut Core,
@@ -209,7 +216,8 @@ impl Leader {
         Ok(())
     }
 
-    /// Answers the reads for which it surely leads. All that was acknowledged before they came is applied here.
+    /// Answers the reads for which leadership has been confirmed. This replica has applied every
+    /// write that was acknowledged before those reads arrived.
     fn answer_sure(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         while let Some(read) = self.rounds.next_sure(cx.clock()) {
             if read.takes > Span::ZERO {
@@ -231,7 +239,7 @@ impl Leader {
 }
 
 impl Replica {
-    /// A client wants to know what holds now, and only a leader can say.
+    /// Handles a client's request for the latest value, which only the leader can answer.
     pub(super) fn on_read_latest(
         &mut self,
         (client, call, key): (NodeId, Call, Bytes),
@@ -242,7 +250,7 @@ impl Replica {
             Role::Leader(leader) if leader.is_settled() => {
                 return leader.on_read_latest(&mut self.core, (client, call, key), takes, cx);
             }
-            // It does not know yet what was acknowledged before its reign.
+            // A new leader does not yet know which entries were acknowledged before its term.
             Role::Leader(_) | Role::Unled(_) => None,
             Role::Follower(follower) => Some(follower.leader()),
         };
@@ -250,7 +258,7 @@ impl Replica {
         Ok(())
     }
 
-    /// The leader that this member follows asks whether it does.
+    /// Responds to the leader's request to confirm that this member still follows it.
     pub(super) fn on_still_leader(
         &mut self,
         (from, epoch, round): (NodeId, Epoch, u64),
@@ -262,7 +270,7 @@ impl Replica {
         }
     }
 
-    /// A member says that it follows.
+    /// Handles a member's confirmation that it still follows this replica.
     pub(super) fn on_still_follower(
         &mut self,
         (from, epoch, round): (NodeId, Epoch, u64),

@@ -1,4 +1,4 @@
-//! A follower takes a copy of another's state. The other side is in [`copies`](super::copies).
+//! The follower's side of a state transfer. The sender's side is in [`copies`](super::copies).
 
 use super::files::put_in_place;
 use super::follower::{Follower, SyncState};
@@ -11,7 +11,8 @@ use crate::replication::copy::Copy;
 use crate::replication::log::{EntryId, Epoch, LogIndex};
 
 impl Follower {
-    /// What comes after its log is gone from the log of whom it follows.
+    /// Handles the notification that the upstream has dropped the entries that this follower needs
+    /// next.
     pub(super) fn on_log_gone(
         &mut self,
         core: &Core,
@@ -25,13 +26,14 @@ impl Follower {
         self.want_copy(core, cx)
     }
 
-    /// Whether it is being sent a copy, and heard of it lately.
+    /// Returns whether this follower is receiving a copy that has made recent progress.
     pub(super) fn is_copying(&self, core: &Core, cx: &Cx<'_>) -> bool {
         let patience = core.config.settings.ask_again_after;
         matches!(self.sync_state, SyncState::TakingCopy { at } if cx.clock().since(at) < patience)
     }
 
-    /// Asks for a copy, or for the rest of the one that has begun to come, in this life or an earlier one.
+    /// Requests a new copy, or the rest of a partial copy received by this or an earlier
+    /// incarnation.
     pub(super) fn want_copy(&mut self, core: &Core, cx: &mut Cx<'_>) -> Handled {
         if self.copy.is_none() {
             self.copy = Copy::begun(cx.disk())?.map(Box::new);
@@ -49,7 +51,8 @@ impl Follower {
         Ok(())
     }
 
-    /// A part of a copy has come. With the last one, the copy takes the place of all that is here.
+    /// Handles one part of a copy. After the last part, the copy replaces all of this replica's
+    /// data.
     pub(super) fn on_copy_part(
         &mut self,
         core: &mut Core,
@@ -57,7 +60,7 @@ impl Follower {
         part: &CopyPart,
         cx: &mut Cx<'_>,
     ) -> Handled {
-        // Parts that nobody waits for any more belong to a copy that is over.
+        // Ignore parts of a copy that is no longer in progress.
         if self.is_stale(epoch, cx) || !matches!(self.sync_state, SyncState::TakingCopy { .. }) {
             return Ok(());
         }
@@ -68,7 +71,8 @@ impl Follower {
                 let begun = Copy::begin(cx.disk(), part.of)?;
                 self.copy.insert(Box::new(begun))
             }
-            // One before it was lost. If nothing else comes, the rest is asked for.
+            // An earlier part was lost. If nothing else arrives, the rest of the copy is requested
+            // again.
             None => return Ok(()),
         };
         self.sync_state = SyncState::TakingCopy { at: cx.clock() };
@@ -83,7 +87,8 @@ impl Follower {
         Ok(())
     }
 
-    /// The copy is whole. The follower is now as far as the entry that it is bound to, and goes on from there.
+    /// Installs a complete copy. The follower then continues from the log entry that the copy
+    /// corresponds to.
     fn take_copy(&mut self, core: &mut Core, ends: EntryId, cx: &mut Cx<'_>) -> Handled {
         let mut copy = self.copy.take().expect("its last part has just come");
         copy.complete(cx.disk(), ends)?;

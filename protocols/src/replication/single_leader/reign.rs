@@ -1,12 +1,15 @@
-//! What a member of an elected group must not forget in a crash: the latest epoch it has heard of, and for whom it voted in
-//! it.
+//! The durable election state of a group member, which consists of the latest epoch known to the
+//! member and its vote in that epoch.
 //!
-//! It is durable before anybody hears of it. A member that forgot its vote could vote twice in one epoch, and two
-//! leaders could be elected in it; one that forgot the epoch could follow a leader that it has helped to depose.
+//! The state is made durable before any other node learns of it. A member that forgot its vote
+//! could vote twice in one epoch, allowing two leaders to be elected. A member that forgot the
+//! epoch could follow a leader that it had helped to depose.
 //!
-//! The file is framed as [`frame`](crate::storage::frame) says, with the magic `seedrgn ` and version 1; each frame has an
-//! epoch (u64, little-endian), the node voted for (u32, all ones for none), and 1 while the replica's state must be made
-//! anew from its log (else 0). The last frame holds. It grows by some 40 bytes for each election.
+//! The file uses the format described in [`frame`](crate::storage::frame), with the magic string
+//! `seedrgn ` and version 1. Each frame holds an epoch (u64, little-endian), the node voted for
+//! (u32, all ones for none), and a flag that is 1 while the replica's state must be rebuilt from
+//! its log and 0 otherwise. The last frame is the current one. The file grows by about 40 bytes per
+//! election.
 
 use seedbed_sim::{Disk, Halt, NodeId};
 
@@ -15,29 +18,29 @@ use crate::replication::log::Epoch;
 use crate::storage::EngineError;
 use crate::storage::frame::{FileKind, FrameLog, OnCorruption};
 
-/// The file's name.
+/// The name of the file that holds epochs and votes.
 pub(super) const FILE_NAME: &str = "reign.log";
 
-/// What the header of the file says.
+/// The header fields that identify the file.
 const FILE_KIND: FileKind = FileKind {
     magic: *b"seedrgn ",
     version: 1,
     name: "a member's epochs and votes",
 };
 
-/// How many bytes a frame's payload has.
+/// The size of a frame's payload, in bytes.
 const PAYLOAD_BYTES: usize = 8 + 4 + 1;
 
-/// The latest epoch and vote, as the file has them.
+/// The latest epoch and vote, and the file that stores them.
 #[derive(Clone, Debug)]
 pub(super) struct Reign {
     file: FrameLog,
     known: Known,
-    /// With a planted bug: votes are not made durable.
+    /// Whether an injected bug prevents votes from being made durable.
     forgets: bool,
 }
 
-/// What the file says.
+/// The state stored in one frame of the file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Known {
     epoch: Epoch,
@@ -46,7 +49,7 @@ struct Known {
 }
 
 impl Reign {
-    /// Opens the file, or makes it.
+    /// Opens or creates the file.
     pub(super) fn open(disk: &mut dyn Disk, planted: Planted) -> Result<Self, Halt> {
         let mut known = Known::default();
         let mut read = |_, payload: &[u8]| {
@@ -63,25 +66,26 @@ impl Reign {
         })
     }
 
-    /// The latest epoch.
+    /// Returns the latest known epoch.
     pub(super) fn epoch(&self) -> Epoch {
         self.known.epoch
     }
 
-    /// Whom the member has voted for in it.
+    /// Returns the node that the member voted for in the latest epoch.
     pub(super) fn voted_for(&self) -> Option<NodeId> {
         self.known.voted_for
     }
 
-    /// Whether the state must be made anew from the log.
+    /// Returns whether the replica's state must be rebuilt from the log.
     pub(super) fn rebuilds(&self) -> bool {
         self.known.rebuilds
     }
 
-    /// A later epoch, or a vote in this one. Durable when it returns.
+    /// Durably records a later epoch, or a vote in the current epoch.
     ///
     /// # Panics
-    /// When the epoch is earlier, or the vote changes another.
+    /// Panics if `epoch` is earlier than the current epoch, or if the member has already voted in
+    /// it.
     pub(super) fn adopt(
         &mut self,
         disk: &mut dyn Disk,
@@ -101,7 +105,7 @@ impl Reign {
         )
     }
 
-    /// The state is to be made anew from the log, or has been. Durable when it returns.
+    /// Durably records whether the replica's state must be rebuilt from the log.
     pub(super) fn set_rebuilds(
         &mut self,
         disk: &mut dyn Disk,

@@ -1,4 +1,4 @@
-//! What leader and follower have in common: a log, what it adds up to, and answers to reads.
+//! The behaviour shared by leaders and followers, which both keep a log, apply it and serve reads.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, Halt, NodeId, SyncTicket};
@@ -22,20 +22,21 @@ use crate::replication::log;
 use crate::replication::node_role::NodeRole;
 use crate::storage::Milestones;
 
-/// How many heartbeats late the planted bug [`Planted::ServeBeforeReplay`](super::Planted::ServeBeforeReplay) applies the log.
+/// The number of heartbeats by which the injected bug
+/// [`Planted::ServeBeforeReplay`](super::Planted::ServeBeforeReplay) delays replaying the log.
 const LATE_REPLAY_HEARTBEATS: u64 = 20;
 
-/// A replica.
+/// A replica in a single-leader group.
 #[derive(Clone)]
 pub struct Replica {
     pub(super) core: Core,
     pub(super) role: Role,
-    /// What it keeps besides, where it is a member of a group that elects its leader.
+    /// The additional state of a member of a group that elects its leader.
     pub(super) member: Option<Box<Member>>,
     pub(super) waiting: WaitingReads,
 }
 
-/// A replica's role, with what only this role needs.
+/// A replica's role, with the state specific to that role.
 #[derive(Clone)]
 pub(super) enum Role {
     Leader(Leader),
@@ -207,7 +208,7 @@ impl Inspect for Replica {
 }
 
 impl Replica {
-    /// Each kind of sender has its handler.
+    /// Dispatches a message to the appropriate handler, depending on the kind of sender.
     fn receive(&mut self, from: NodeId, message: Message, cx: &mut Cx<'_>) -> Handled {
         match message {
             Message::Write(_)
@@ -270,7 +271,7 @@ impl Replica {
             (Role::Follower(follower), Timer::Apply) => {
                 follower.on_apply_due(&mut self.core, cx)?;
             }
-            // It was set in another role.
+            // The timer was set while the replica had another role.
             (_, Timer::Apply) => {}
             (Role::Leader(leader), Timer::FallBack) => {
                 leader.on_fall_back(&mut self.core, cx)?;
@@ -298,7 +299,8 @@ impl Replica {
             core.state.on_synced(ticket);
             return Ok(());
         }
-        // What came while the sync was under way goes with the next one, which need not wait for what follows here.
+        // Start the next sync now for the entries that arrived during the last one, so that they
+        // need not wait for the work below.
         core.log.begin_sync(cx.disk())?;
         match &mut self.role {
             Role::Leader(leader) => leader.on_durable(core, cx),

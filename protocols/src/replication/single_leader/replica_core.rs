@@ -1,4 +1,4 @@
-//! What every replica has, whatever its role: a log, and what it adds up to.
+//! The state that every replica has in any role, consisting of a log and the result of applying it.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -20,32 +20,33 @@ use crate::replication::log::{self, Call, Entry, LogIndex, Proposal, ReplicatedL
 use crate::replication::state::State;
 use crate::storage::{Change, EngineError};
 
-/// What a replica holds, whatever its role.
+/// The part of a replica's state that is independent of its role.
 #[derive(Clone)]
 pub(super) struct Core {
     pub(super) config: ReplicaConfig,
     pub(super) log: ReplicatedLog,
     pub(super) state: State,
-    /// It knows that everything up to here is acknowledged. Members apply no more than that.
+    /// The position up to which all entries are known to be acknowledged. Members apply no entries
+    /// beyond it.
     pub(super) committed: LogIndex,
-    /// Entries that were applied again at the start, and how long the start took.
+    /// The number of entries replayed at startup, and the duration of the startup.
     pub(super) start: (u64, Span),
-    /// With a planted bug: the log was not applied at boot, and is not yet.
+    /// Whether an injected bug has postponed the log replay that should have happened at boot.
     pub(super) owes_replay: bool,
-    /// Up to where the replica itself needs none of its log, when somebody last looked.
+    /// The position up to which the replica itself no longer needs its log, as of the last check.
     pub(super) kept: LogIndex,
-    /// The most bytes that the log had in this life.
+    /// The peak size of the log in this incarnation, in bytes.
     pub(super) log_bytes_most: u64,
-    /// How often it has taken a copy of another's state in this life.
+    /// The number of times that this incarnation has copied another replica's state.
     pub(super) copies_taken: u64,
-    /// Where it parks what it cuts off its log, if it does.
+    /// The store for writes truncated from the log, if parking is enabled.
     pub(super) parking: Option<Box<Parking>>,
-    /// Reads that take a while.
+    /// The long reads in progress.
     pub(super) long_reads: OpenReads,
 }
 
 impl Core {
-    /// Opens the log and the engine, and applies what the log holds and the engine does not.
+    /// Opens the log and the engine, and applies the log entries that the engine lacks.
     pub(super) fn recover(config: &ReplicaConfig, cx: &mut Cx<'_>) -> Result<Self, Halt> {
         let files = config.settings.retention.segment_bytes();
         let (mut log, found) = ReplicatedLog::open_in_files(cx.disk(), files)?;
@@ -58,9 +59,10 @@ impl Core {
         let is_follower = matches!(config.part, Part::Follower { .. });
         let owes_replay =
             config.settings.planted == Planted::ServeBeforeReplay && is_follower && lacked > 0;
-        // A member does not know what of its log is acknowledged, until it hears a leader.
+        // A member does not know which of its entries are acknowledged until it hears from a
+        // leader.
         let is_member = matches!(config.part, Part::Member { .. });
-        // Who lags on purpose can't know since when it has what it has.
+        // A deliberately delayed follower cannot know when its entries arrived.
         let is_late = is_follower && config.settings.apply.delay > Span::ZERO;
         let waits =
             owes_replay || is_member || is_late && config.settings.planted != Planted::ForgetDelay;
@@ -93,12 +95,12 @@ impl Core {
         })
     }
 
-    /// Whether its group may come to have another leader.
+    /// Returns whether this replica belongs to a group whose leader can change.
     pub(super) fn is_member(&self) -> bool {
         matches!(self.config.part, Part::Member { .. })
     }
 
-    /// How far it may apply, if it were at once.
+    /// Returns the position up to which entries may be applied, ignoring any configured delay.
     pub(super) fn may_apply_to(&self) -> LogIndex {
         match self.is_member() {
             true => self.committed.min(self.log.durable()),
@@ -106,7 +108,7 @@ impl Core {
         }
     }
 
-    /// Applies what is durable and not applied.
+    /// Applies all durable entries that have not been applied yet.
     pub(super) fn apply_durable(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let (applied, durable) = (self.state.applied(), self.log.durable());
         if self.owes_replay || applied == durable {
@@ -118,7 +120,7 @@ impl Core {
             .checkpoint(disk, self.config.settings.checkpoint_every)
     }
 
-    /// Applies what is durable and known to be acknowledged: what members do.
+    /// Applies the entries that are both durable and known to be acknowledged, as members do.
     pub(super) fn apply_committed(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         if self.config.settings.planted == Planted::ApplyUnacknowledged {
             return self.apply_durable(disk);
@@ -133,13 +135,15 @@ impl Core {
             .checkpoint(disk, self.config.settings.checkpoint_every)
     }
 
-    /// Whether the state can be made anew as it was after `to`: from the first entry on, or from a copy that is kept.
+    /// Returns whether the state as of the entry `to` can be rebuilt, either from a complete log or
+    /// from a retained copy.
     pub(super) fn can_rebuild(&self, to: LogIndex) -> bool {
         let before = self.log.before().index;
         before == LogIndex::ZERO || (self.state.lives_by_copy() && to >= before)
     }
 
-    /// Makes the state anew from the log, as far as it is known to be acknowledged: what was applied has been cut off it.
+    /// Rebuilds the state from the acknowledged part of the log, after applied entries have been
+    /// truncated.
     pub(super) fn rebuild(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         if self.config.settings.planted == Planted::KeepStateInRewind {
             return self.state.pretend(disk, self.log.written());
@@ -150,7 +154,8 @@ impl Core {
         self.state.replay(disk, &mut self.log, to)
     }
 
-    /// With a planted bug: counts an entry as applied that is not. What comes before it must be applied first.
+    /// Applies all entries before the given entry, and then marks that entry as applied without
+    /// applying it. Only an injected bug uses this.
     pub(super) fn skip(
         &mut self,
         skipped: LogIndex,
@@ -180,7 +185,7 @@ impl Core {
         );
     }
 
-    /// Cuts off all of the log after an entry, and parks it first, if that is what the settings say.
+    /// Truncates the log after `to`, first parking the truncated writes if parking is enabled.
     pub(super) fn cut_off(&mut self, to: LogIndex, cx: &mut Cx<'_>) -> Handled {
         let lost = self.writes_to_park(to, cx.disk())?;
         if self.config.settings.planted == Planted::CutBeforeParked {
@@ -192,8 +197,8 @@ impl Core {
         Ok(())
     }
 
-    /// The writes of users after an entry, as far as the log has them still, with their values as users gave them; none where
-    /// nothing is parked.
+    /// Returns the user writes after `to` that are still in the log, with their values as the users
+    /// supplied them. The result is empty if parking is disabled.
     pub(super) fn writes_to_park(
         &mut self,
         to: LogIndex,
@@ -216,7 +221,7 @@ impl Core {
         Ok(found)
     }
 
-    /// Parks writes that are about to go, durably.
+    /// Durably parks writes that are about to be truncated.
     pub(super) fn park(&mut self, lost: &[Entry], cx: &mut Cx<'_>) -> Handled {
         let Some(parking) = self.parking.as_mut().filter(|_| !lost.is_empty()) else {
             return Ok(());
@@ -232,7 +237,7 @@ impl Core {
     }
 }
 
-/// Takes off a value what its writer had seen.
+/// Strips the writer's dependency information from an entry's value.
 fn unwrap_value(entry: &mut Entry) {
     let Proposal { origin, change } = &*entry.proposal;
     if let Change::Put(key, value) = change {

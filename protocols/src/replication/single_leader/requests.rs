@@ -1,4 +1,4 @@
-//! What clients ask of a replica: it answers, lets them wait, or sends them on to the leader.
+//! A replica's handling of client requests, which it answers, queues or redirects to the leader.
 
 use std::sync::Arc;
 
@@ -11,7 +11,8 @@ use super::replica::{Replica, Role};
 use super::{Cx, Handled};
 use crate::replication::log::{Call, Proposal};
 
-/// The call of a request that a replica may keep, or send on to the leader; `None` for all others.
+/// Returns the call identifier if the message is a request that a replica may hold or redirect to
+/// the leader. Returns `None` for any other message.
 pub(super) fn call_of(message: &Message) -> Option<Call> {
     match message {
         Message::Write(proposal) | Message::Create(proposal) => Some(proposal.origin.call),
@@ -23,7 +24,7 @@ pub(super) fn call_of(message: &Message) -> Option<Call> {
 }
 
 impl Replica {
-    /// A client asks for something.
+    /// Handles a request from a client.
     pub(super) fn on_client_message(
         &mut self,
         client: NodeId,
@@ -53,7 +54,7 @@ impl Replica {
         }
     }
 
-    /// Only the leader takes writes.
+    /// Handles a write, which only the leader accepts.
     fn on_write(&mut self, client: NodeId, proposal: Arc<Proposal>, cx: &mut Cx<'_>) -> Handled {
         if let Role::Leader(leader) = &mut self.role {
             leader.on_write(&mut self.core, proposal, cx)?;
@@ -66,8 +67,9 @@ impl Replica {
         Ok(())
     }
 
-    /// Sends a client to the leader, where it has to ask there: with writes, and with reads that are for the leader. A member that
-    /// leads answers reads once it knows what is acknowledged.
+    /// Redirects a write or a leader-only read to the leader, and returns whether the request was
+    /// redirected. A member that is the leader serves reads only once it knows which entries are
+    /// acknowledged.
     fn redirects(&mut self, client: NodeId, message: &Message, cx: &mut Cx<'_>) -> bool {
         if self.member.is_none() {
             return false;
@@ -87,7 +89,7 @@ impl Replica {
         true
     }
 
-    /// Answers a read from what is applied.
+    /// Answers a read from the applied state.
     pub(super) fn read_now(
         &mut self,
         client: NodeId,

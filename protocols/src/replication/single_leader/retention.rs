@@ -1,30 +1,35 @@
-//! How much of its log a replica keeps, and for whom.
+//! Log retention, which determines how much of its log a replica keeps and for which followers.
 //!
-//! A replica needs its log for its own recovery: what comes after the last durable checkpoint of its engine. Everything older is
-//! there for others, which may be slow, or down, or new. How long to keep it for them is a choice, and each has its price:
+//! For its own recovery, a replica needs only the entries after its engine's last durable
+//! checkpoint. Older entries are kept for other replicas, which may be slow, down or new. Each
+//! retention policy has a cost:
 //!
 //! ```text
-//!                     a follower that is down for long      the disk
-//!   everything        catches up from the log               fills up with the years
-//!   slots             catches up from the log               fills up while one is down
-//!   slots, capped     loses its place, takes a copy         holds so much
-//!   entries, bytes    takes a copy, if it was too long      holds so much
+//!                     a follower after a long outage        the disk
+//!   everything        catches up from the log               fills up over the years
+//!   slots             catches up from the log               fills up while a follower is down
+//!   slots, capped     loses its slot, takes a copy          usage is bounded
+//!   entries, bytes    takes a copy if too far behind        usage is bounded
 //! ```
 //!
-//! A *slot* is a follower's place in the log of whom it follows (PostgreSQL's replication slots): the last entry that it has
-//! durable. While what comes after it is no more than what is kept anyway, the slot is *reserved*; where more is kept for its
-//! sake, *extended*; and when the log has grown past the cap, what it needs is dropped and the slot is *lost* (PostgreSQL's
-//! `max_slot_wal_keep_size` and `wal_status`). Without slots the log is purged by its length, whoever still needs it (MySQL's
-//! binary logs, MongoDB's oplog).
+//! A *slot* records a follower's last durable entry in the log of its upstream, like a replication
+//! slot in PostgreSQL. The slot is *reserved* while the entries after it would be retained anyway,
+//! and *extended* if additional entries are retained for it. Once the log exceeds the cap, the
+//! entries that the slot needs are dropped and the slot is *lost* (compare PostgreSQL's
+//! `max_slot_wal_keep_size` and `wal_status`). Without slots, the log is purged by length even if
+//! followers still need it, like MySQL's binary logs and MongoDB's oplog.
 //!
-//! A copy that is under way holds what comes after it, whatever else is said, or it would be of no use when it is there; but
-//! not for longer than [`COPY_PATIENCE`] after its taker was last heard of.
+//! Regardless of the policy, the entries after the position of any copy in progress are retained,
+//! because the copy would be useless without them. They are released once the recipient has been
+//! silent for [`COPY_PATIENCE`].
 //!
-//! The log is dropped in whole files, so that up to one file more is kept. Followers keep their logs by the same rule, for those
-//! that follow them in turn: so who is elected may lack what another member needs, and makes a copy for it.
+//! The log is dropped in whole files, so up to one extra file is retained. Followers apply the same
+//! policy to their own logs and their own followers. A newly elected leader may therefore lack
+//! entries that another member needs, in which case it sends that member a copy.
 //!
-//! What real systems do and this does not: write slots down (a leader that restarts takes it that every follower may need all that
-//! is there, until it has heard of it), drop slots by hand, purge by age (`binlog_expire_logs_seconds`).
+//! Unlike real systems, this implementation does not persist slots, allow dropping them manually,
+//! or purge by age (`binlog_expire_logs_seconds`). A restarted leader assumes that each follower
+//! needs the whole retained log until that follower responds.
 
 use seedbed_sim::{NodeId, Span};
 
@@ -38,12 +43,12 @@ use crate::storage::EngineError;
 
 pub use super::options::{Keep, Retention};
 
-/// How long a copy is held for a taker that says nothing.
+/// How long a copy is kept when its recipient stops responding.
 pub const COPY_PATIENCE: Span = Span::from_secs(5);
 
 impl Retention {
-    /// Up to where a log may be dropped, of which the replica itself needs what comes after `own`, and its followers what
-    /// comes after `slots`.
+    /// Returns the position up to which the log may be dropped, given that the replica needs the
+    /// entries after `own` and its followers need those after `slots`.
     fn allows(&self, log: &ReplicatedLog, own: LogIndex, slots: Option<LogIndex>) -> LogIndex {
         match self.keep {
             Keep::Everything => LogIndex::ZERO,
@@ -58,7 +63,7 @@ impl Retention {
     }
 }
 
-/// The last entry that must go for the log to have so many bytes at the most.
+/// Returns the last entry that must be dropped to reduce the log to at most `most` bytes.
 fn beyond(log: &ReplicatedLog, most: u64) -> LogIndex {
     let mut bytes = log.file_bytes();
     let mut to = LogIndex::ZERO;
@@ -72,24 +77,25 @@ fn beyond(log: &ReplicatedLog, most: u64) -> LogIndex {
     to
 }
 
-/// The places of followers in a replica's log.
+/// The replication slots, which record the followers' positions in a replica's log.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Slots {
     slots: Vec<Slot>,
-    /// How many were lost in this life.
+    /// The number of slots lost in this incarnation.
     lost: u64,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct Slot {
     node: NodeId,
-    /// It has everything up to here, as far as is known.
+    /// The position up to which the follower is known to have all entries.
     at: LogIndex,
     is_lost: bool,
 }
 
 impl Slots {
-    /// Nothing is known of the followers: each may need all that is there.
+    /// Creates the slots at boot. The followers' positions are unknown, so each is assumed to need
+    /// the whole retained log.
     pub(super) fn boot(core: &Core, followers: &[NodeId]) -> Self {
         let slot = |node: &NodeId| Slot {
             node: *node,
@@ -102,7 +108,7 @@ impl Slots {
         }
     }
 
-    /// A follower has everything up to here, and needs no more of it.
+    /// Records that a follower has all entries up to `at` and no longer needs them.
     #[inline]
     pub(super) fn reaches(&mut self, core: &Core, node: NodeId, at: LogIndex) {
         if let Some(slot) = self.slots.iter_mut().find(|slot| slot.node == node) {
@@ -111,7 +117,7 @@ impl Slots {
         }
     }
 
-    /// A follower begins here, wherever it was before.
+    /// Sets a follower's slot to `at`, regardless of its previous position.
     pub(super) fn begins(&mut self, node: NodeId, at: LogIndex) {
         let is_lost = false;
         let new = Slot { node, at, is_lost };
@@ -121,18 +127,19 @@ impl Slots {
         }
     }
 
-    /// A follower is none any more.
+    /// Removes the slot of a node that is no longer a follower.
     pub(super) fn remove(&mut self, node: NodeId) {
         self.slots.retain(|slot| slot.node != node);
     }
 
-    /// The place of the last of those that are not lost.
+    /// Returns the lowest position among the slots that are not lost.
     fn last(&self) -> Option<LogIndex> {
         let held = self.slots.iter().filter(|slot| !slot.is_lost);
         held.map(|slot| slot.at).min()
     }
 
-    /// The log begins after this entry now.
+    /// Marks as lost any slot that still needs entries at or before `before`, since those entries
+    /// have now been dropped.
     pub(super) fn are_cut(&mut self, before: LogIndex, cx: &mut Cx<'_>) {
         for slot in &mut self.slots {
             if slot.at < before && !slot.is_lost {
@@ -160,7 +167,8 @@ impl Slots {
 }
 
 impl Core {
-    /// Drops what nobody needs of the log, or what is too much. `copies` is where the first copy stands that is under way.
+    /// Drops log entries that are no longer needed or that exceed the retention limit. `copies` is
+    /// the position of the oldest copy in progress.
     pub(super) fn cut_log(
         &mut self,
         slots: &mut Slots,
@@ -186,12 +194,12 @@ impl Core {
         Ok(())
     }
 
-    /// The replica itself needs what comes after this entry.
+    /// Returns the position up to which the replica no longer needs the log for its own purposes.
     fn own_need(&self) -> LogIndex {
         self.kept
     }
 
-    /// What is kept of the log, and for whom.
+    /// Reports how much of the log is retained, and for which followers.
     pub(super) fn retained(&self, slots: Option<&Slots>) -> Retained {
         let bytes = self.log.file_bytes();
         Retained {

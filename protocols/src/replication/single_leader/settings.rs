@@ -1,4 +1,4 @@
-//! The settings of a group with one leader, declared once. See [`settings`](crate::settings).
+//! The declarations of a single-leader group's settings. See [`settings`](crate::settings).
 
 use seedbed_sim::Power;
 
@@ -75,14 +75,15 @@ pub const SETTINGS: &[Setting<Settings>] = &[
     ),
 ];
 
-/// What can be done to the machine of a leader that is presumed dead. Of two words for one action, the first is written.
+/// The power actions that can be applied to a leader that is presumed dead, with their names. If an
+/// action has two names, the first is used when writing files.
 const SHOTS: [(&str, Power); 3] = [
     ("power-off", Power::Off),
     ("cycle", Power::Cycle),
     ("off", Power::Off),
 ];
 
-/// Those of an arbiter.
+/// The settings of an arbiter.
 pub const ARBITER: &[Setting<Arbitration>] = &[
     duration!(
         "timeout",

@@ -1,8 +1,9 @@
-//! A client's tokens, and those of its user's other devices.
+//! The sharing of tokens between a user's devices.
 //!
-//! A token is kept where it was got: on one device. What the phone has written, the tablet knows nothing of, so the promise to see
-//! one's own writes ends where the user puts the one down and takes up the other (DDIA chapter 5, "Reading Your Own Writes",
-//! *cross-device*). The devices have to share what they know, in a place that both can reach:
+//! A token is stored only on the device that received it. A tablet knows nothing of what a phone
+//! has written, so the read-your-writes guarantee ends when the user switches devices (DDIA chapter
+//! 5, "Reading Your Own Writes", *cross-device*). The devices must share their tokens through a
+//! store that both can reach:
 //!
 //! ```text
 //!   phone                 store                tablet              followers
@@ -14,10 +15,11 @@
 //!     │                     │                    ├─ get-after 17 ────►│
 //! ```
 //!
-//! Each write and each read takes a round trip to the store more. Where the store is silent, reads go to the leader, which has
-//! all that was acknowledged; so they are no less fresh, and the followers rest. A write that the store was not told of is
-//! acknowledged all the same, and noted: until this device shares again, the others may miss it. (What is only read is shared
-//! with the next call.)
+//! Each write and each read needs an extra round trip to the store. If the store does not respond,
+//! reads go to the leader, which has all acknowledged writes. Reads are then just as fresh, but the
+//! followers are idle. A write that the store has not recorded is still acknowledged, and a note is
+//! added to the trace. Other devices may miss that write until this device shares its tokens again.
+//! Positions seen by reads are shared on the next call.
 
 use std::sync::Arc;
 
@@ -31,19 +33,21 @@ use super::routing::Tokens;
 use crate::kv::Reply;
 use crate::replication::log::Call;
 
-/// A client waits for the store of tokens for this part of what it waits for an answer at the most.
+/// The divisor applied to the client's timeout to obtain the maximum wait for the token store.
 const PART_OF_TIMEOUT: u64 = 4;
 
-/// What a call waits for that is with the store.
+/// The state of a call that is waiting for the token store.
 #[derive(Clone, Debug)]
 pub(super) struct Sharing {
     pub(super) timer: TimerHandle,
-    /// The answer to a write, which its user gets when the store knows of it; `None` for a read that was not sent yet.
+    /// The reply to a write, which the user receives once the store has recorded the write. This is
+    /// `None` for a read that has not been sent yet.
     answer: Option<Reply>,
 }
 
 impl Client {
-    /// Tells the store how far this device has seen, and asks how far the others have. The call goes on when it has answered.
+    /// Sends this device's tokens to the store and requests those of the user's other devices. The
+    /// call continues when the store responds.
     pub(super) fn share(
         &mut self,
         store: NodeId,
@@ -63,7 +67,8 @@ impl Client {
         self.calls.opens(open);
     }
 
-    /// The store says how far the user's devices have seen; `None`: it does not know.
+    /// Handles the store's response. `seen` holds the positions that the user's devices have seen,
+    /// or `None` if the store does not know them.
     pub(super) fn on_shared(&mut self, call: Call, seen: Option<&Tokens>, cx: &mut Cx<'_>) {
         if let Some(seen) = seen {
             self.seen.join(seen);
@@ -75,7 +80,7 @@ impl Client {
         self.go_on(open, sharing, seen.is_some(), cx);
     }
 
-    /// The store has kept a call waiting for too long.
+    /// Continues a call that has timed out waiting for the token store.
     pub(super) fn on_store_silent(&mut self, call: Call, cx: &mut Cx<'_>) {
         if let Some((open, sharing)) = self.take_sharing(call) {
             cx.note(Note::StoreSilent { call });

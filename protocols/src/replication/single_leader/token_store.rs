@@ -1,9 +1,11 @@
-//! A store of tokens: what the devices of each user have seen, for [all of them](super::sharing).
+//! The token store, which records the positions that each user's devices have seen, so that [the
+//! devices can share them](super::sharing).
 //!
-//! It keeps them in memory, and a crash forgets them. So when it starts, it knows nothing, and asks the leaders how far they
-//! are: no device can have been told of more than that. Until they have answered it says that it does not know, and readers go to
-//! the leader; from then on nobody is told less. (Where real systems have such a store it is a cache beside the application, or
-//! a row in its database, whose loss nobody has thought of.)
+//! The tokens are kept in memory and lost in a crash. At startup, the store therefore asks the
+//! leaders for their positions, since no device can have seen a later position. Until the leaders
+//! respond, the store reports that the tokens are unknown, and reads go to the leader. After that,
+//! it never reports a position lower than theirs. In real systems, such a store is typically a
+//! cache next to the application or a row in its database, and its loss is rarely planned for.
 
 use std::collections::BTreeMap;
 
@@ -19,11 +21,12 @@ use crate::inspect::{Inspect, Status};
 use crate::replication::log::LogIndex;
 use crate::replication::node_role::NodeRole;
 
-/// A store of tokens.
+/// A node that stores each user's tokens.
 #[derive(Clone, Debug)]
 pub struct TokenStore {
     config: TokenStoreConfig,
-    /// How far each group's leader was when this life began; `None`: it has not said.
+    /// The position of each group's leader when this incarnation started, or `None` if the leader
+    /// has not responded yet.
     floors: Vec<Option<LogIndex>>,
     users: BTreeMap<Bytes, Tokens>,
 }
@@ -60,7 +63,7 @@ impl NodeRole<Node> for TokenStore {
         Ok(())
     }
 
-    /// It is time to ask again.
+    /// Repeats the request for the leaders' positions.
     fn on_timer(&mut self, _: Timer, cx: &mut Cx<'_>) -> Handled {
         self.ask_leaders(cx);
         Ok(())
@@ -77,7 +80,7 @@ impl Inspect for TokenStore {
 }
 
 impl TokenStore {
-    /// Asks the groups whose leaders have not said how far they are.
+    /// Queries the groups whose leaders have not yet reported their positions.
     fn ask_leaders(&mut self, cx: &mut Cx<'_>) {
         let asked_at = cx.clock();
         let groups = self.config.groups.iter().zip(&self.floors);
@@ -93,7 +96,8 @@ impl TokenStore {
         }
     }
 
-    /// A device says how far it has seen, and hears how far all of its user's have.
+    /// Merges a device's tokens with those of the user's other devices, and responds with the
+    /// result.
     fn on_share(&mut self, device: NodeId, share: &ShareTokens, cx: &mut Cx<'_>) {
         let known = self.users.entry(share.user.clone()).or_default();
         match self.config.planted {

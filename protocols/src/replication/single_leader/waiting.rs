@@ -1,4 +1,5 @@
-//! Reads that carry a token: they wait at a replica until it has applied as much as their session has seen.
+//! Reads that carry a token. Such a read waits until the replica has applied everything that the
+//! read's session has seen.
 
 use std::sync::Arc;
 
@@ -10,14 +11,15 @@ use super::planted::Planted;
 use super::replica::{Replica, Role};
 use super::{Cx, Handled};
 
-/// Reads that wait at one replica, at the most; one more is told at once that the replica is behind.
+/// The maximum number of reads that can wait at one replica. Further reads immediately get a
+/// response saying that the replica is behind.
 pub const WAITING_READS_MAX: usize = 1024;
 
-/// The reads that wait at a replica. A crash forgets them, and their clients ask again.
+/// The reads that are waiting at a replica. They are lost in a crash, and their clients then retry.
 #[derive(Clone, Debug, Default)]
 pub(super) struct WaitingReads {
     reads: Vec<WaitingRead>,
-    /// How many have waited: what their timers are named by.
+    /// The number of reads that have waited so far, which is used to identify their timers.
     count: u64,
 }
 
@@ -26,7 +28,7 @@ struct WaitingRead {
     number: u64,
     client: NodeId,
     read: Arc<ReadAfter>,
-    /// How long it takes once it may begin.
+    /// The duration of the read once it can begin.
     takes: Span,
     timer: TimerHandle,
 }
@@ -39,7 +41,7 @@ impl WaitingReads {
 }
 
 impl Replica {
-    /// A client wants a value of a state that is not behind what it has seen.
+    /// Handles a read that requires a state at least as recent as the one that the client has seen.
     pub(super) fn on_read_after(
         &mut self,
         client: NodeId,
@@ -50,7 +52,7 @@ impl Replica {
         if self.has_got_to(&read) {
             return self.read_or_begin(client, &read, takes, cx);
         }
-        // Asked once more, it waits anew.
+        // A retried read starts its wait again.
         let is_same = |it: &WaitingRead| it.client == client && it.read.call == read.call;
         if let Some(index) = self.waiting.reads.iter().position(is_same) {
             let before = self.waiting.reads.remove(index);
@@ -77,7 +79,7 @@ impl Replica {
         Ok(())
     }
 
-    /// Answers a read, or begins it where it takes a while.
+    /// Answers a read immediately, or starts it if it is a long read.
     fn read_or_begin(
         &mut self,
         client: NodeId,
@@ -112,7 +114,8 @@ impl Replica {
         cx.send(client, Message::Behind { call, applied });
     }
 
-    /// More may be applied: answers the reads that have waited for it. Called after every event, and mostly there are none.
+    /// Answers the waiting reads whose position has now been applied. This is called after every
+    /// event, and usually no reads are waiting.
     #[inline]
     pub(super) fn serve_waiting(&mut self, cx: &mut Cx<'_>) -> Handled {
         match self.waiting.reads.is_empty() {
@@ -121,7 +124,7 @@ impl Replica {
         }
     }
 
-    /// In the order in which they came.
+    /// Answers the waiting reads that are ready, in order of arrival.
     fn answer_waiting(&mut self, cx: &mut Cx<'_>) -> Handled {
         let reads = std::mem::take(&mut self.waiting.reads);
         for waiting in reads {
@@ -135,13 +138,13 @@ impl Replica {
         Ok(())
     }
 
-    /// A read has waited for long enough.
+    /// Handles a read whose wait has timed out.
     pub(super) fn on_read_overdue(&mut self, number: u64, cx: &mut Cx<'_>) {
         let waiting = self.waiting.take(number);
         self.is_behind(waiting.client, &waiting.read, cx);
     }
 
-    /// A client asks how far this replica is.
+    /// Responds to a client's request for this replica's position.
     pub(super) fn on_how_far(&self, client: NodeId, asked_at: LocalInstant, cx: &mut Cx<'_>) {
         let leads = matches!(&self.role, Role::Leader(leader) if leader.is_settled());
         let applied = self.core.state.applied();

@@ -1,4 +1,5 @@
-//! The state as a copy of another's, and copied for others. See [`copy`](crate::replication::copy).
+//! Making a copy of a replica's state for another replica, and loading the state from such a copy.
+//! See [`copy`](crate::replication::copy).
 
 use bytes::Bytes;
 use seedbed_sim::Disk;
@@ -9,15 +10,16 @@ use crate::storage::{
     Bounds, Change, EngineError, EngineSetup, Row, ScanDirection, SnapshotId, open_engine,
 };
 
-/// How many rows are read from the engine at a time.
+/// The number of rows read from the engine at a time.
 const ROWS_AT_ONCE: usize = 64;
 
-/// What is not applied to the engine by itself: the position, as the copy was bound to one.
+/// The keys that store log positions. Their values are set to the copy's log position instead of
+/// being loaded from the copy's rows.
 const POSITIONS: [&[u8]; 2] = [POSITION_KEY, CHECKPOINT_KEY];
 
 impl State {
-    /// Takes a view of everything for a copy of it: the users' rows, the sessions and the position, all as of the last
-    /// entry that is applied. Writes go on meanwhile.
+    /// Takes a snapshot for a copy. It covers the user rows, the sessions and the position, all as
+    /// of the last applied entry. Writes can continue in the meantime.
     pub fn begin_copy(&mut self, disk: &mut dyn Disk) -> Result<SnapshotId, EngineError> {
         if self.applied > self.checkpoint {
             self.write_checkpoint(disk)?;
@@ -25,13 +27,14 @@ impl State {
         Ok(self.engine.snapshot())
     }
 
-    /// Gives the view back.
+    /// Releases the snapshot taken for a copy.
     pub fn end_copy(&mut self, copy: SnapshotId) {
         self.engine.release(copy);
     }
 
-    /// The rows after a key, of a view or as they are now: so many bytes of them, and at least one if there is one. Whether
-    /// they are the last.
+    /// Reads about `bytes_max` bytes of rows, starting after the key `after`, from a snapshot or
+    /// from the live state. Returns at least one row if any remain, together with a flag that
+    /// indicates whether these are the last rows.
     pub fn rows_after(
         &mut self,
         disk: &mut dyn Disk,
@@ -65,7 +68,8 @@ impl State {
         }
     }
 
-    /// Fills an engine on a disk that has none, and makes it as durable as it can be. What the log holds is not applied yet.
+    /// Creates an engine on a disk that does not yet have one, loads a copy into it, and makes the
+    /// data as durable as the engine allows. The log's entries are not applied yet.
     pub fn from_copy(
         storage: &EngineSetup,
         disk: &mut dyn Disk,
@@ -89,12 +93,13 @@ impl State {
         Ok(state)
     }
 
-    /// Whether the engine would have lost the copy that it was filled with after a crash.
+    /// Returns whether the engine was loaded from a copy and would lose the copied data in a crash.
     pub fn lives_by_copy(&self) -> bool {
         self.lives_by_copy
     }
 
-    /// Up to where the engine comes back by itself after a crash: the log needs to hold what comes after that.
+    /// Returns the position up to which the engine can recover on its own after a crash. The log
+    /// must retain the entries after that position.
     pub fn kept(&mut self) -> LogIndex {
         if let Some((lsn, at)) = self.unsynced
             && !self.lives_by_copy

@@ -1,7 +1,9 @@
-//! Entries that are applied before others that come before them: what a follower does whose workers show what they are done with.
+//! Out-of-order application of entries, used by followers whose workers make each entry visible as
+//! soon as they finish it.
 //!
-//! The position stays before the first entry that is missing. So a crash applies some entries again: in their order, and since they
-//! change whole values, to the same end.
+//! The stored position stays before the first missing entry, so some entries are applied again
+//! after a crash. They are then applied in order and replace whole values, so the result is the
+//! same.
 
 use std::collections::BTreeSet;
 
@@ -12,17 +14,19 @@ use crate::replication::log::{Entry, LogIndex};
 use crate::storage::EngineError;
 
 impl State {
-    /// Applies an entry though others before it are missing. Those must not change what it changes.
+    /// Applies an entry out of order, ahead of some earlier entries. Those earlier entries must not
+    /// change the same keys as this one.
     pub fn apply_early(&mut self, disk: &mut dyn Disk, entry: &Entry) -> Result<(), EngineError> {
         self.batch.push(entry.proposal.change.clone());
         self.write_batch(disk)?;
         Ok(())
     }
 
-    /// Applies entries, the next ones in the log's order, but for the changes of those that were `early`, which are taken out of there.
+    /// Applies the next entries in log order. Entries listed in `early` have already been applied,
+    /// so their changes are skipped and they are removed from that set.
     ///
     /// # Panics
-    /// When they are not the next ones.
+    /// Panics if `entries` do not directly follow the last applied entry.
     pub fn apply_others(
         &mut self,
         disk: &mut dyn Disk,

@@ -1,4 +1,5 @@
-//! A client: one user's way to the tables. It chooses whom to ask, waits, and gives up.
+//! The client through which one user accesses the tables. It routes requests, waits for responses
+//! and handles timeouts.
 
 use std::sync::Arc;
 
@@ -18,25 +19,26 @@ use crate::replication::calls::{Calls, OpenCall, answered};
 use crate::replication::log::Call;
 use crate::replication::node_role::NodeRole;
 
-/// Calls that may be open at a time; one more fails as overloaded.
+/// The maximum number of open calls. Further calls fail as overloaded.
 pub const OPEN_CALLS_MAX: usize = 1024;
 
-/// A client. It sends each call once: what gets lost ends as *info*.
+/// A client of replicated tables. It sends each call only once, so the outcome of a lost call is
+/// *info* (unknown).
 #[derive(Clone, Debug)]
 pub struct Client {
     config: ClientConfig,
-    /// The calls, with what their answers are made of.
+    /// The open calls, each with the form that its reply should take.
     calls: Calls<Wants>,
 }
 
-/// What of the rows that a transaction gives its user wants to have.
+/// The part of a transaction's result that is returned to the user.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Wants {
-    /// The one value, as it is, where there is one.
+    /// The single selected value, unformatted, if there is one.
     Value,
-    /// Nothing.
+    /// No result.
     Nothing,
-    /// All of them, as text.
+    /// All selected rows, formatted as text.
     Rows,
 }
 
@@ -85,7 +87,7 @@ impl NodeRole<Node> for Client {
             cx.reply(id, Outcome::Fail(Reason::Refused));
             return;
         };
-        // Who would be refused need not ask.
+        // There is no need to send statements that would be rejected.
         let Ok(statements) = parse(&text) else {
             cx.reply(id, Outcome::Fail(Reason::Refused));
             return;
@@ -133,7 +135,7 @@ impl Client {
         }
     }
 
-    /// Time is up for a call, if it is still open.
+    /// Times out a call if it is still open.
     fn on_give_up(&mut self, call: Call, cx: &mut Cx<'_>) {
         if let Some(open) = self.calls.take(call) {
             cx.note(Note::GaveUp { call });
@@ -148,7 +150,7 @@ impl Wants {
             Self::Nothing => None,
             Self::Value => Some(rows.first()?.first()?.to_string().into()),
             Self::Rows if rows.is_empty() => None,
-            // Values with bars between them, rows with semicolons.
+            // Values are separated by bars, and rows by semicolons.
             Self::Rows => {
                 let row = |row: &Row| {
                     let values: Vec<String> = row.iter().map(ToString::to_string).collect();
@@ -161,8 +163,8 @@ impl Wants {
     }
 }
 
-/// The statements of an operation. What asks for a key is about the table that holds them. `None`: tables hold texts, and
-/// this is none; or it is an operation that statements are not for.
+/// Translates an operation into statements. Operations on keys use the built-in key table. Returns
+/// `None` if the data is not valid text or the operation has no equivalent statement.
 fn statements(operation: &Operation) -> Option<(String, Wants)> {
     let text = |bytes: &Bytes| std::str::from_utf8(bytes).ok().map(str::to_owned);
     Some(match operation {
@@ -170,7 +172,8 @@ fn statements(operation: &Operation) -> Option<(String, Wants)> {
         Operation::Put { key, value } => (write_of(&text(key)?, &text(value)?), Wants::Nothing),
         Operation::Delete { key } => (delete_of(&text(key)?), Wants::Nothing),
         Operation::Execute { statements, .. } => (text(statements)?, Wants::Rows),
-        // Who wants a number inserts a row, and who wants to add to one updates it.
+        // The remaining operations have no translation. Instead, users insert a row to get a
+        // generated number, or update a row to increment a value.
         _ => return None,
     })
 }

@@ -1,4 +1,4 @@
-//! What nodes are told at their boots.
+//! The configurations that nodes receive when they boot.
 
 use std::sync::Arc;
 
@@ -7,57 +7,61 @@ use seedbed_sim::{NodeId, Span};
 use super::kind::LogKind;
 use crate::storage::EngineSetup;
 
-/// Where a client sends what only reads; everything else goes to the leader.
+/// The policy for routing a client's read-only requests. All other requests go to the leader.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Routing {
-    /// To the leader.
+    /// Reads go to the leader.
     #[default]
     Leader,
-    /// To a follower drawn anew for each read.
+    /// Each read goes to a randomly chosen follower.
     AnyFollower,
-    /// To one follower, for good: the one that a hash of its user chooses.
+    /// Reads always go to the same follower, which is selected by a hash of the user.
     StickyFollower,
 }
 
-/// A bug that is there on purpose, for proving that tests find it. **For tests only.**
+/// A bug that is planted deliberately to prove that the tests detect it. **For tests only.**
 #[doc(hidden)]
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Planted {
     /// No bug.
     #[default]
     Nothing,
-    /// The leader acknowledges a transaction before it is durable: a crash takes back what clients were told.
+    /// The leader acknowledges a transaction before it is durable, so a crash loses acknowledged
+    /// transactions.
     AckBeforeSync,
-    /// A follower writes its position after the rows and not with them: a crash in between does a transaction twice.
+    /// A follower writes its position separately after the rows, so a crash in between causes a
+    /// transaction to be applied twice.
     PositionAfterRows,
-    /// A mixed log takes every statement for safe: replicas diverge.
+    /// A mixed log treats every statement as safe, so the replicas diverge.
     TrustEveryStatement,
-    /// A follower that is told what calls got at the leader does not listen: replicas diverge.
+    /// A follower ignores the function results that the leader logged, so the replicas diverge.
     IgnoreValues,
 }
 
-/// The settings of a whole cluster, from which each node's [`Config`] is made.
+/// The settings of a whole cluster, from which each node's [`Config`] is derived.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Settings {
-    /// The replicas' nodes.
+    /// The nodes that run replicas.
     pub replicas: Vec<NodeId>,
-    /// Which of them takes the writes, for ever.
+    /// The replica that accepts writes. It never changes.
     pub leader: NodeId,
-    /// What the log holds.
+    /// The format of the replication log.
     pub log: LogKind,
-    /// How often the leader tells followers how far the log goes. Default: 50 ms.
+    /// The interval at which the leader reports the end of its log to followers. Default: 50 ms.
     pub heartbeat: Span,
-    /// How long a client waits for an answer. Default: 1 s.
+    /// The time that a client waits for a response. Default: 1 s.
     pub client_timeout: Span,
-    /// How long a follower that has asked for what it lacks waits before it asks again. Default: 500 ms.
+    /// The time that a follower waits before repeating a request for missing transactions. Default:
+    /// 500 ms.
     pub ask_again_after: Span,
-    /// A bug on purpose. For tests only.
+    /// A deliberately planted bug, for tests only.
     #[doc(hidden)]
     pub planted: Planted,
 }
 
 impl Settings {
-    /// The defaults, for replicas on the first `replicas` nodes of the world, the first of which leads.
+    /// Returns the default settings for replicas on the first `replicas` nodes of the simulation.
+    /// The first replica is the leader.
     pub fn new(replicas: u32, log: LogKind) -> Self {
         Self {
             replicas: (0..replicas).map(NodeId).collect(),
@@ -70,10 +74,11 @@ impl Settings {
         }
     }
 
-    /// What the replica on `node` is told, with this engine under it, or this engine and its settings.
+    /// Returns the configuration of the replica on `node`. `storage` specifies its engine,
+    /// optionally with settings.
     ///
     /// # Panics
-    /// When `node` or the leader is none of the replicas.
+    /// Panics if `node` or the leader is not one of the replicas.
     pub fn replica(&self, node: NodeId, storage: impl Into<EngineSetup>) -> Config {
         for node in [node, self.leader] {
             let replicas = &self.replicas;
@@ -89,7 +94,8 @@ impl Settings {
         })
     }
 
-    /// What a client is told that reads by `routing`; `sticky_hash` is a hash of its user.
+    /// Returns the configuration of a client that routes reads according to `routing`.
+    /// `sticky_hash` is a hash of the client's user.
     pub fn client(&self, routing: Routing, sticky_hash: u64) -> Config {
         Config::Client(ClientConfig {
             leader: self.leader,
@@ -106,36 +112,36 @@ impl Settings {
     }
 }
 
-/// What a node is told at every boot. [`Settings`] make it.
+/// The configuration that a node receives at every boot. It is derived from [`Settings`].
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Config {
-    /// It is a replica.
+    /// The node is a replica.
     Replica(ReplicaConfig),
-    /// It is a client.
+    /// The node is a client.
     Client(ClientConfig),
 }
 
-/// What a replica is told.
+/// The configuration of a replica.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReplicaConfig {
-    /// Those of the cluster.
+    /// The cluster's settings.
     pub settings: Arc<Settings>,
-    /// Whom it ships to.
+    /// The followers to which this replica ships its log.
     pub followers: Arc<[NodeId]>,
-    /// Its storage engine, and how that is used.
+    /// The replica's storage engine and its settings.
     pub storage: Arc<EngineSetup>,
 }
 
-/// What a client is told.
+/// The configuration of a client.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ClientConfig {
-    /// Where everything goes that may change something.
+    /// The replica that receives every request that may modify data.
     pub leader: NodeId,
-    /// Where reads may go. Where there are none, they go to the leader.
+    /// The followers that can serve reads. If there are none, reads go to the leader.
     pub followers: Arc<[NodeId]>,
-    /// Where reads do go.
+    /// The policy for routing reads.
     pub routing: Routing,
-    /// What chooses the follower of a sticky client.
+    /// The hash that selects a sticky client's follower.
     pub sticky_hash: u64,
     /// See [`Settings::client_timeout`].
     pub timeout: Span,

@@ -1,14 +1,14 @@
-//! Values and rows as bytes.
+//! The byte encoding of values and rows.
 //!
 //! ```text
-//!   number   in seven bits a byte, the lowest first; where it may be negative, 0, -1, 1, -2 … stand for 0, 1, 2, 3 …
+//!   number   seven bits per byte, lowest first; signed numbers 0, -1, 1, -2 … are stored as 0, 1, 2, 3 …
 //!   text     number of bytes · bytes
 //!   value    0 · number, or 1 · text
 //!   row      number of values · values
 //! ```
 //!
-//! In keys of indexes values stand in another form, which sorts as they do: `0` and eight bytes, the highest first and its
-//! first bit flipped, or `1` and the text.
+//! Index keys use a different encoding, which preserves sort order. An integer is `0` followed by
+//! eight big-endian bytes with the first bit flipped, and a text is `1` followed by its bytes.
 
 use std::sync::Arc;
 
@@ -16,7 +16,7 @@ use seedbed_codec::varint::{self, VarintError};
 
 use super::statement::Value;
 
-/// What a table holds in one row: a value for each column.
+/// A row of a table, with one value for each column.
 pub type Row = Vec<Value>;
 
 const INT: u8 = 0;
@@ -53,7 +53,7 @@ pub(super) fn push_row(row: &[Value], out: &mut Vec<u8>) {
     row.iter().for_each(|value| push_value(value, out));
 }
 
-/// A value as indexes have it in their keys.
+/// Appends a value in the order-preserving encoding used by index keys.
 pub(super) fn push_sorted(value: &Value, out: &mut Vec<u8>) {
     match value {
         Value::Int(number) => {
@@ -67,13 +67,13 @@ pub(super) fn push_sorted(value: &Value, out: &mut Vec<u8>) {
     }
 }
 
-/// The number at the end of a key of an index.
+/// Decodes the integer at the end of an index key.
 pub(super) fn sorted_number(key: &[u8]) -> Option<i64> {
     let bytes = key.last_chunk::<8>()?;
     Some((u64::from_be_bytes(*bytes) ^ 1 << 63).cast_signed())
 }
 
-/// Takes bytes apart, from the first to the last. Whatever is not as it was written gives `None`.
+/// A cursor that decodes bytes from the front. Its methods return `None` for malformed input.
 pub(super) struct Reader<'a>(seedbed_codec::Reader<'a>);
 
 impl<'a> Reader<'a> {
@@ -85,7 +85,7 @@ impl<'a> Reader<'a> {
         self.0.rest().is_empty()
     }
 
-    /// The next byte, which stays.
+    /// Returns the next byte without consuming it.
     pub(super) fn peek(&self) -> Option<u8> {
         self.0.rest().first().copied()
     }
@@ -117,7 +117,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// So many things, each read by `one`. A count that the bytes can't hold ends with the first that is missing.
+    /// Reads a count followed by that many items, each decoded by `one`. If the count is too large
+    /// for the input, reading fails at the first missing item.
     pub(super) fn list<T>(
         &mut self,
         mut one: impl FnMut(&mut Self) -> Option<T>,

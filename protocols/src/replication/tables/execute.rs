@@ -11,13 +11,13 @@ use super::statement::{
 };
 use super::store::{Failure, Transaction, counting, refuse};
 
-/// The most rows that a `SELECT` gives.
+/// The maximum number of rows that a `SELECT` returns.
 pub const ANSWER_ROWS_MAX: usize = 10_000;
 
-/// `RAND()` is below this.
+/// The exclusive upper bound of `RAND()`.
 const RANDOM_END: u64 = 1_000_000;
 
-/// Executes statements one after the other. Returns what the last `SELECT` among them gave.
+/// Executes statements in order, and returns the result of the last `SELECT` among them.
 pub(super) fn execute(
     transaction: &mut Transaction<'_>,
     luck: &mut Luck,
@@ -33,7 +33,8 @@ pub(super) fn execute(
     Ok(answer)
 }
 
-/// Whether all of this is true of a row. Only conditions that call nothing can be asked so: those of triggers.
+/// Returns whether a row satisfies all `conditions`. This supports only conditions without function
+/// calls, such as those of triggers.
 pub(super) fn is_true_of(
     conditions: &[Comparison],
     schema: &Schema,
@@ -58,11 +59,11 @@ struct Executor<'e, 't> {
     luck: &'e mut Luck,
 }
 
-/// The row that an expression is about, if any.
+/// The row against which an expression is evaluated, if any.
 type At<'a> = Option<(&'a Schema, &'a Row)>;
 
 impl Executor<'_, '_> {
-    /// Executes one; a `SELECT` gives rows.
+    /// Executes one statement, and returns its rows if it is a `SELECT`.
     fn execute(&mut self, statement: &Statement) -> Result<Option<Vec<Row>>, Failure> {
         match &statement.asks {
             Asks::CreateTable(schema) => self.transaction.create_table(schema)?,
@@ -70,7 +71,8 @@ impl Executor<'_, '_> {
             Asks::CreateSequence(sequence) => self.transaction.create_sequence(sequence)?,
             Asks::CreateTrigger(trigger) => {
                 let schema = self.transaction.schema(&trigger.table)?;
-                // Whatever can't be asked of a row is refused here, and not at the first row.
+                // Evaluate the conditions on a dummy row, so that invalid ones are rejected now
+                // instead of at the first real row.
                 let row = schema.columns.iter().map(|it| it.kind.nothing()).collect();
                 is_true_of(&trigger.conditions, &schema, &row)?;
                 self.transaction.create_trigger(trigger, &statement.text);
@@ -157,7 +159,7 @@ impl Executor<'_, '_> {
         Ok(())
     }
 
-    /// The rows that a statement is about, in the order in which it comes to them.
+    /// Returns the rows that a statement selects, in the order in which it processes them.
     fn select(&mut self, schema: &Schema, rows: &Selection) -> Result<Vec<(u64, Row)>, Failure> {
         let candidates = match self.by_index(schema, rows)? {
             Some(few) => few,
@@ -166,7 +168,7 @@ impl Executor<'_, '_> {
         let limit = usize::try_from(rows.limit.unwrap_or(u64::MAX)).unwrap_or(usize::MAX);
         let mut found = Vec::new();
         for (place, row) in candidates {
-            // Who wants any few rows looks no further than to the last of them.
+            // Without an ordering, the scan can stop as soon as the limit is reached.
             if rows.order.is_empty() && found.len() == limit {
                 break;
             }
@@ -190,7 +192,7 @@ impl Executor<'_, '_> {
         Ok(found)
     }
 
-    /// The row that an index leads to, where a condition says which value a unique column has.
+    /// Looks up the row through an index, if a condition specifies the value of a unique column.
     fn by_index(
         &mut self,
         schema: &Schema,
@@ -266,7 +268,8 @@ impl Executor<'_, '_> {
     }
 }
 
-/// The unique column that a condition compares with a value, and the value: at most one row fulfils it.
+/// Looks for an equality condition on a unique column, and returns the column and the value. At
+/// most one row can satisfy such a condition.
 pub(super) fn known_by<'a>(schema: &Schema, rows: &'a Selection) -> Option<(usize, &'a Value)> {
     let conditions = rows.conditions.iter();
     let mut equal = conditions.filter(|it| it.relation == Relation::Equal);
@@ -293,7 +296,7 @@ fn column(name: &str, at: At<'_>) -> Result<Value, Failure> {
     }
 }
 
-/// Where columns stand.
+/// Returns the positions of the named columns.
 fn positions<'a>(
     schema: &Schema,
     names: impl Iterator<Item = &'a Name>,
@@ -359,7 +362,7 @@ fn calculate(left: &Value, operator: Operator, right: &Value) -> Result<Value, F
     }
 }
 
-/// A random identifier as RFC 9562 writes them: version 4.
+/// Formats a random (version 4) UUID as specified in RFC 9562.
 fn uuid(high: u64, low: u64) -> String {
     let high = (high & !0xf000) | 0x4000;
     let low = (low & ((1 << 62) - 1)) | (1 << 63);

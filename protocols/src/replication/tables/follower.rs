@@ -1,4 +1,4 @@
-//! A follower: does what the leader did, in its order, once.
+//! The follower, which applies the leader's transactions in order and exactly once.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, Halt, LocalInstant};
@@ -18,16 +18,17 @@ use super::triggers::{Clash, Trust, apply};
 use crate::replication::log::LogIndex;
 use crate::storage::{Change, LogSlice};
 
-/// What a follower keeps besides its tables.
+/// A follower's state, apart from its tables.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Follower {
-    /// When it asked for what comes after which transaction.
+    /// The starting position of the last request for missing transactions, and the time of that
+    /// request.
     asked: Option<(LogIndex, LocalInstant)>,
 }
 
 impl Follower {
-    /// Says how much it has, so that the leader goes on from there. One that has nothing finds out at a heartbeat whether it
-    /// has missed anything.
+    /// Reports the follower's position so that the leader continues from there. An empty follower
+    /// waits for a heartbeat to learn whether it has missed anything.
     pub(super) fn boot(core: &Core, cx: &mut Cx<'_>) -> Self {
         let mut follower = Self::default();
         if core.position > LogIndex::ZERO {
@@ -36,7 +37,7 @@ impl Follower {
         follower
     }
 
-    /// The leader ships records.
+    /// Handles records shipped by the leader.
     pub(super) fn on_records(
         &mut self,
         core: &mut Core,
@@ -47,7 +48,7 @@ impl Follower {
         if self.has_gap_before(first, core, cx) {
             return Ok(());
         }
-        // What came before is here already.
+        // Skip the records that have already been applied.
         let known = core.position.next().since(first);
         let known = usize::try_from(known).unwrap_or(usize::MAX);
         for record in records.iter().skip(known) {
@@ -62,8 +63,8 @@ impl Follower {
         Ok(core.maintain(cx.disk())?)
     }
 
-    /// The leader ships bytes of its engine's log. An engine of another kind, or of another version, refuses them by name, and
-    /// nothing else can be done with them: the follower stops.
+    /// Handles a slice of the leader's engine log. An engine of a different kind or version rejects
+    /// the slice. The follower then stops, because it has no other way to apply those changes.
     pub(super) fn on_slice(
         &mut self,
         core: &mut Core,
@@ -87,19 +88,21 @@ impl Follower {
         Ok(core.maintain(cx.disk())?)
     }
 
-    /// The leader takes it that this follower was sent everything up to `shipped`.
+    /// Handles a heartbeat, which states that all transactions up to `shipped` have been sent to
+    /// this follower.
     pub(super) fn on_heartbeat(&mut self, core: &Core, shipped: LogIndex, cx: &mut Cx<'_>) {
         if !self.has_gap_before(shipped.next(), core, cx) {
             self.confirm(core, cx);
         }
     }
 
-    /// Whether something is missing before a transaction; if so, it is asked for.
+    /// Returns whether any transactions are missing before `next`, and requests them if so.
     fn has_gap_before(&mut self, next: LogIndex, core: &Core, cx: &mut Cx<'_>) -> bool {
         if next <= core.position.next() {
             return false;
         }
-        // The answer may be on its way behind a long queue of what can't be used.
+        // The response to an earlier request may be queued behind many unusable messages, so do not
+        // repeat the request too soon.
         let patience = core.config.settings.ask_again_after;
         let is_asked = |(after, at): (LogIndex, LocalInstant)| {
             after == core.position && cx.clock().since(at) < patience
@@ -124,7 +127,7 @@ impl Follower {
         cx.send(core.config.settings.leader, Message::Applied { position });
     }
 
-    /// One short line on what it is doing.
+    /// Returns a short description of the follower's current activity.
     pub(super) fn doing(&self) -> String {
         match self.asked {
             Some((after, _)) => format!("asking for transactions after {after}"),
@@ -133,8 +136,8 @@ impl Follower {
     }
 }
 
-/// Does the next transaction of the log, and writes its place with what it changes: so it is done once, whatever a crash
-/// cuts short.
+/// Applies the next transaction in the log. Its position is written together with its changes, so
+/// it is applied exactly once despite crashes.
 fn repeat(
     core: &mut Core,
     record: &[u8],
@@ -178,7 +181,8 @@ fn repeat(
         }
     };
     let clashes = committed.map_err(|failure| match failure {
-        // The leader could do it. So the rows here are not the leader's, and going on would hide that.
+        // The transaction succeeded on the leader, so this replica's rows have diverged. Continuing
+        // would hide that.
         Failure::Refused(why) => {
             Halt::Stopped(format!("it cannot apply transaction {next}: {why}"))
         }

@@ -1,4 +1,4 @@
-//! The kinds of log, and how a transaction becomes a record of each.
+//! The log formats, and the conversion of a transaction into a record of each format.
 
 use std::fmt;
 use std::sync::Arc;
@@ -10,29 +10,34 @@ use super::statement::{Asks, Comparison, Expression, Schema, Selection, Statemen
 use super::store::{Failure, Transaction};
 use super::triggers::{self, Fired};
 
-/// What a leader's log holds, and what its followers are sent.
+/// The format of the log that a leader keeps and sends to its followers.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Hash)]
 pub enum LogKind {
-    /// The statements as users wrote them. Each replica executes them with what it has itself. (Replication by a proxy that
-    /// sends each statement to every server, such as pgpool-II's.)
+    /// The statements as users wrote them, which each replica executes with its own local values.
+    /// Proxies that send each statement to every server, such as pgpool-II, replicate in this way.
     Statements,
-    /// The statements, and what their calls got at the leader, but for `UUID()`. (MySQL's `binlog_format = STATEMENT`, which logs
-    /// the time, the seeds of `RAND()` and the first number of a counting column beside each statement.)
+    /// The statements together with the results of their function calls on the leader, except for
+    /// `UUID()`. This resembles MySQL's `binlog_format = STATEMENT`, which logs the time, the seeds
+    /// of `RAND()` and the first auto-increment value with each statement.
     StatementsWithValues,
-    /// The same, but rows where [that is not enough](Unsafe). (MySQL's `MIXED`, which logs rows for each `RAND()`, too.)
+    /// Statements with values, or rows if a statement is [unsafe](Unsafe). This resembles MySQL's
+    /// `MIXED`, which also logs rows for every use of `RAND()`.
     Mixed,
-    /// Rows. (MySQL's `ROW`, PostgreSQL's logical decoding, MongoDB's oplog.)
+    /// The changed rows, as in MySQL's `ROW` format, PostgreSQL's logical decoding and MongoDB's
+    /// oplog.
     #[default]
     Rows,
-    /// The bytes of the storage engine's own log. (PostgreSQL's streaming replication, Oracle Data Guard.)
+    /// The bytes of the storage engine's own log, as in PostgreSQL's streaming replication and
+    /// Oracle Data Guard.
     Engine,
-    /// Rows that triggers have written to a table of changes, by rules of the user. (Bucardo, Londiste and Slony for PostgreSQL,
-    /// Databus for Oracle. Oracle GoldenGate reads the database's log instead, by rules as well.)
+    /// The rows that triggers have written to a change table, according to the user's rules.
+    /// Examples are Bucardo, Londiste and Slony for PostgreSQL, and Databus for Oracle. Oracle
+    /// GoldenGate is also rule-based, but reads the database's log instead.
     Triggers,
 }
 
 impl LogKind {
-    /// The kinds by the names that files use.
+    /// All formats with the names used in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("statements", Self::Statements),
         ("statements-with-values", Self::StatementsWithValues),
@@ -42,7 +47,7 @@ impl LogKind {
         ("triggers", Self::Triggers),
     ];
 
-    /// Its name in files.
+    /// Returns the name used in scenario files.
     pub fn name(self) -> &'static str {
         let mut catalog = Self::CATALOG.iter();
         let entry = catalog.find(|(_, kind)| *kind == self);
@@ -50,16 +55,18 @@ impl LogKind {
     }
 }
 
-/// Why a statement may do something else on a replica that holds the same rows, though it is told what its calls got.
+/// The reason why a statement may behave differently on a replica with identical rows, even if the
+/// results of its function calls are logged.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Unsafe {
-    /// `UUID()` makes another identifier on each replica, and nobody is told which.
+    /// `UUID()` generates a different identifier on each replica, and its result is not logged.
     NewIdentifier,
-    /// `LIMIT` takes the first rows, and nothing says which come first.
+    /// `LIMIT` selects the first rows, but their order is unspecified.
     AnyRows,
-    /// Each row draws or counts for itself, and nothing says which comes first.
+    /// Each row takes its own random or sequence number, but the order of the rows is unspecified.
     DrawsForEachRow,
-    /// Unique values move from row to row, which works in one order and not in another.
+    /// The statement changes the values of a unique column, which can succeed or fail depending on
+    /// the order of the rows.
     MovesUniqueValues,
 }
 
@@ -74,18 +81,19 @@ impl fmt::Display for Unsafe {
     }
 }
 
-/// What becomes of a transaction in the log.
+/// The result of logging a transaction.
 #[derive(Debug, Default)]
 pub(super) struct Logged {
-    /// Its record; `None` where there is nothing to tell followers, or where the engine's log says it.
+    /// The transaction's record, or `None` if there is nothing to replicate or the engine's log is
+    /// shipped instead.
     pub(super) record: Option<Record>,
-    /// Why it is logged in rows, where statements would do otherwise.
+    /// The reason why the transaction is logged as rows instead of statements.
     pub(super) unsafe_for: Option<Unsafe>,
-    /// What triggers did.
+    /// The effects of triggers.
     pub(super) fired: Fired,
 }
 
-/// What the log gets of a transaction that was executed, and is about to commit.
+/// Builds the log record for a transaction that has been executed and is about to commit.
 pub(super) fn log(
     kind: LogKind,
     planted: Planted,
@@ -100,7 +108,7 @@ pub(super) fn log(
     let mut logged = Logged::default();
     match kind {
         LogKind::Engine => {}
-        // Who goes by the statement takes a SELECT at its word.
+        // Statement-based replication assumes that a `SELECT` changes nothing.
         LogKind::Statements if statements.iter().all(Statement::is_select) => {}
         LogKind::Statements => logged.record = in_words(Given::default()),
         LogKind::StatementsWithValues => logged.record = in_words(given),
@@ -124,7 +132,8 @@ pub(super) fn log(
     Ok(logged)
 }
 
-/// What has changed, with old rows named by their keys, where they have one. Nothing, if nothing has.
+/// Returns a record of the changed rows, or `None` if nothing has changed. Old rows are identified
+/// by their primary key if they have one.
 fn in_rows(transaction: &mut Transaction<'_>) -> Result<Option<Record>, Failure> {
     let mut events = transaction.events.clone();
     for event in &mut events {
@@ -138,7 +147,8 @@ fn in_rows(transaction: &mut Transaction<'_>) -> Result<Option<Record>, Failure>
     Ok((!events.is_empty()).then_some(Record::Events(events)))
 }
 
-/// Why some statement may do something else elsewhere, if one may.
+/// Returns the reason why one of the statements may behave differently on another replica, if there
+/// is one.
 fn why_unsafe(
     transaction: &mut Transaction<'_>,
     statements: &[Statement],
@@ -159,14 +169,14 @@ fn why_unsafe(
 }
 
 fn judge(schema: &Schema, rows: &Selection, statement: &Statement) -> Option<Unsafe> {
-    // One row at the most has no order.
+    // Order is irrelevant if at most one row matches.
     if known_by(schema, rows).is_some() {
         return None;
     }
     let is_unique = |name: &str| schema.column(name).is_some_and(|it| schema.is_unique(it));
     let is_ordered = rows.order.iter().any(|(column, _)| is_unique(column));
     let draws = |it: &Expression| matches!(it, Expression::Random | Expression::NextValue(_));
-    // Conditions are looked at before rows are put in order.
+    // Conditions are evaluated before the rows are sorted.
     let selects_by_luck = |it: &Comparison| it.left.has(&draws) || it.right.has(&draws);
     if rows.conditions.iter().any(selects_by_luck) {
         return Some(Unsafe::DrawsForEachRow);

@@ -1,4 +1,4 @@
-//! The leader: executes one transaction at a time, and ships.
+//! The leader, which executes one transaction at a time and ships it to the followers.
 
 use std::sync::Arc;
 
@@ -13,34 +13,35 @@ use super::replica::{Audience, Core};
 use crate::replication::log::{Call, LogIndex};
 use crate::storage::{EngineError, Lsn};
 
-/// How many transactions a follower is sent ahead of its acknowledgements.
+/// The maximum number of unacknowledged transactions sent to a follower.
 pub const WINDOW: u64 = 1024;
-/// How many go into one message at the most.
+/// The maximum number of transactions in one message.
 const BATCH: usize = 256;
-/// And how many bytes of them; the first always does.
+/// The maximum size in bytes of the transactions in one message. The first transaction is always
+/// included.
 const BATCH_BYTES: usize = 64 * 1024;
 
-/// What a leader keeps besides its tables.
+/// A leader's state, apart from its tables.
 #[derive(Clone, Debug)]
 pub(super) struct Leader {
     followers: Vec<Progress>,
 }
 
-/// What the leader knows of one follower, or takes for granted until it hears otherwise.
+/// The known state of one follower, or the assumed state until the follower reports otherwise.
 #[derive(Clone, Debug)]
 struct Progress {
     node: NodeId,
     /// The last transaction that was sent.
     sent: LogIndex,
-    /// The last that it has, durably.
+    /// The last transaction that is durable on the follower.
     applied: LogIndex,
-    /// It needs what the log no longer has.
+    /// Whether the follower needs transactions that are no longer in the log.
     is_lost: bool,
 }
 
 impl Leader {
-    /// Takes it that followers have everything: those that have not will find a gap, at the first heartbeat or at the first
-    /// transaction, and say so.
+    /// Creates the leader's state, assuming that all followers are up to date. A follower that is
+    /// behind detects and reports the gap at the first heartbeat or transaction.
     pub(super) fn boot(core: &Core, cx: &mut Cx<'_>) -> Self {
         let progress = |node: &NodeId| Progress {
             node: *node,
@@ -55,7 +56,7 @@ impl Leader {
         leader
     }
 
-    /// A client wants something done.
+    /// Handles a client's request to execute a transaction.
     pub(super) fn on_execute(
         &mut self,
         core: &mut Core,
@@ -70,7 +71,7 @@ impl Leader {
         self.maintain(core, cx)
     }
 
-    /// A follower has more.
+    /// Handles a follower's report that it has applied more transactions.
     pub(super) fn on_applied(
         &mut self,
         core: &mut Core,
@@ -87,7 +88,8 @@ impl Leader {
         ship(follower, core, cx)
     }
 
-    /// A follower has so much, and no more. It is sent what comes next.
+    /// Handles a follower's report of its exact position, and sends it the transactions that
+    /// follow.
     pub(super) fn on_want(
         &mut self,
         core: &mut Core,
@@ -117,8 +119,9 @@ impl Leader {
         cx.set_timer(core.config.settings.heartbeat, Timer::Heartbeat);
     }
 
-    /// Lets the engine work. What it is about to drop from its log may be what a follower still needs: as long as one lacks
-    /// anything, it has to wait, as a replication slot of PostgreSQL makes it.
+    /// Runs the engine's maintenance. Maintenance could drop parts of the engine's log that a
+    /// follower still needs, so it is postponed while any follower is behind, as with a PostgreSQL
+    /// replication slot.
     fn maintain(&self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         let lacks = |it: &Progress| it.applied < core.position && !it.is_lost;
         let is_needed =
@@ -129,7 +132,7 @@ impl Leader {
         Ok(())
     }
 
-    /// One short line on what it is doing.
+    /// Returns a short description of the leader's current activity.
     pub(super) fn doing(&self, core: &Core) -> String {
         let is_full = |it: &&Progress| !it.is_lost && it.sent.since(it.applied) >= WINDOW;
         match self.followers.iter().filter(is_full).count() {
@@ -140,7 +143,7 @@ impl Leader {
     }
 }
 
-/// Sends a follower what it lacks, as far as the window allows.
+/// Sends a follower as many missing transactions as the window allows.
 fn ship(follower: &mut Progress, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
     while !follower.is_lost
         && follower.sent < core.position
@@ -168,7 +171,7 @@ fn ship(follower: &mut Progress, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
     Ok(())
 }
 
-/// The same, where the engine's own log is what is shipped: it counts a batch for each transaction.
+/// Sends a follower the next slice of the engine's own log, in which each transaction is one batch.
 fn ship_slice(follower: &mut Progress, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
     let from = Lsn(follower.sent.0);
     let slice = core.store.engine.log_since(cx.disk(), from, BATCH_BYTES);
@@ -197,8 +200,8 @@ fn ship_slice(follower: &mut Progress, core: &mut Core, cx: &mut Cx<'_>) -> Hand
     Ok(())
 }
 
-/// Only what is durable is shipped, so a follower can't have what its leader has not, unless a disk has broken its promise
-/// or somebody has mixed two clusters.
+/// Checks that a follower is not ahead of its leader. Only durable transactions are shipped, so
+/// this fails only if a disk has lost synced data or two clusters have been mixed up.
 fn check_not_ahead(core: &Core, follower: NodeId, its_end: LogIndex) -> Handled {
     let end = core.position;
     if its_end <= end {

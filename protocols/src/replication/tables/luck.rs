@@ -1,44 +1,45 @@
-//! What statements get from the replica that executes them: its clock, its luck, and where its counters stand.
+//! The nondeterministic inputs that statements get from the executing replica, namely its clock,
+//! its random numbers and its counters.
 //!
-//! A replica that executes a statement of its own gives what it has. One that executes another's gives that too, unless the
-//! log says what it [was](Given) there.
+//! A replica that executes a client's statement supplies its own values. A replica that executes a
+//! replicated statement does too, unless the log records the [leader's values](Given).
 
 use super::record::Given;
 use super::statement::Name;
 
-/// Parts the draws that no log repeats from the others.
+/// The constant that makes the stream of unlogged random numbers differ from the logged stream.
 const ALONE: u64 = 0x5555_5555_5555_5555;
 
-/// What a replica has to give at one moment.
+/// A replica's own time and random seed at one moment.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Own {
-    /// Its wall clock, in microseconds.
+    /// The replica's wall clock, in microseconds.
     pub(super) now: i64,
-    /// A draw of its own.
+    /// A random seed sampled by the replica.
     pub(super) seed: u64,
 }
 
-/// What one transaction gets.
+/// The source of one transaction's nondeterministic inputs.
 #[derive(Clone, Debug)]
 pub(super) struct Luck {
     own: Own,
-    /// What the log says.
+    /// The values recorded in the log.
     told: Given,
-    /// What was asked for, and given.
+    /// The values that the transaction has requested and received.
     given: Given,
-    /// What the next draw is made of, once there was one.
+    /// The state of the random number generator, once it has been used.
     drawn: Option<u64>,
-    /// The same of draws that no log repeats.
+    /// The state of the generator for random numbers that are never logged.
     drawn_alone: u64,
 }
 
 impl Luck {
-    /// For a transaction that nobody has executed before, or of which nothing is told.
+    /// Creates the inputs for a new transaction, or for one whose values were not logged.
     pub(super) fn new(own: Own) -> Self {
         Self::told(own, Given::default())
     }
 
-    /// For one that got this elsewhere.
+    /// Creates the inputs for a transaction that received the values in `told` on another replica.
     pub(super) fn told(own: Own, told: Given) -> Self {
         Self {
             own,
@@ -49,7 +50,7 @@ impl Luck {
         }
     }
 
-    /// What was asked for, and given.
+    /// Returns the values that the transaction requested and received.
     pub(super) fn into_given(self) -> Given {
         self.given
     }
@@ -60,8 +61,9 @@ impl Luck {
         now
     }
 
-    /// The next draw. All come from one seed, by SplitMix64 (Steele, Lea and Flood, OOPSLA 2014): who is told the seed draws
-    /// the same, as long as it draws as often. (MySQL logs the seeds of its `RAND()` in the same way.)
+    /// Returns the next random number. All numbers derive from one seed through SplitMix64 (Steele,
+    /// Lea and Flood, OOPSLA 2014), so a replica that is given the seed produces the same sequence.
+    /// MySQL logs the seeds of its `RAND()` in the same way.
     pub(super) fn draw(&mut self) -> u64 {
         let seed = self.told.seed.unwrap_or(self.own.seed);
         self.given.seed = Some(seed);
@@ -69,34 +71,37 @@ impl Luck {
         split_mix(drawn)
     }
 
-    /// A draw that is the replica's own, whatever the log says: an identifier that is made elsewhere must be another. (MySQL logs
-    /// nothing of what its `UUID()` gave.)
+    /// Returns a random number that is specific to this replica and is never taken from the log,
+    /// because identifiers generated on different replicas must differ. MySQL does not log the
+    /// results of its `UUID()` either.
     pub(super) fn draw_alone(&mut self) -> u64 {
         split_mix(&mut self.drawn_alone)
     }
 
-    /// Where a table's numbers go on, if this is the first that is taken and the log says so.
+    /// Returns the logged first auto-increment value for a table, if the transaction has not taken
+    /// one from that table yet.
     pub(super) fn number(&self, table: &Name) -> Option<i64> {
         start(&self.given.numbers, &self.told.numbers, table)
     }
 
-    /// A row of the table got this number by itself.
+    /// Records that a row of `table` was assigned the auto-increment value `number`.
     pub(super) fn gave_number(&mut self, table: &Name, number: i64) {
         note(&mut self.given.numbers, table, number);
     }
 
-    /// The same of sequences.
+    /// Returns the logged first value of a sequence, if the transaction has not taken one from that
+    /// sequence yet.
     pub(super) fn sequence(&self, sequence: &Name) -> Option<i64> {
         start(&self.given.sequences, &self.told.sequences, sequence)
     }
 
-    /// A number was taken from the sequence.
+    /// Records that `number` was taken from the sequence.
     pub(super) fn gave_sequence(&mut self, sequence: &Name, number: i64) {
         note(&mut self.given.sequences, sequence, number);
     }
 }
 
-/// The next number after a state, which moves on.
+/// Advances a SplitMix64 state and returns the next number.
 fn split_mix(state: &mut u64) -> u64 {
     *state = state.wrapping_add(0x9E37_79B9_7F4A_7C15);
     let mixed = (*state ^ *state >> 30).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -123,7 +128,7 @@ fn note(given: &mut Vec<(Name, i64)>, name: &Name, number: i64) {
 mod tests {
     use super::*;
 
-    /// The first numbers of the reference implementation from the seed 0.
+    /// Checks the first outputs against those of the reference implementation with seed 0.
     #[test]
     fn draws_are_those_of_the_reference() {
         let mut luck = Luck::new(Own { now: 0, seed: 0 });

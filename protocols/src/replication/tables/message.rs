@@ -1,4 +1,4 @@
-//! What travels between nodes, and what a node tells itself later.
+//! The messages and timers of the tables protocol.
 
 use std::sync::Arc;
 
@@ -10,66 +10,67 @@ use crate::replication::log::{Call, LogIndex};
 use crate::replication::vocabulary::{CALL_BYTES, ENVELOPE_BYTES, kinds};
 use crate::storage::LogSlice;
 
-/// A message.
+/// A message between the nodes of a cluster with tables.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Message {
-    /// Client to leader: do this, and tell me when it is durable.
+    /// Asks the leader to execute a transaction and to respond once it is durable.
     Execute {
-        /// Which call of the client.
+        /// The client's call identifier.
         call: Call,
-        /// The statements.
+        /// The statements to execute.
         text: Arc<str>,
     },
-    /// Client to replica: what does this give? It only reads.
+    /// Asks a replica to execute a read-only query.
     Query {
-        /// Which call of the client.
+        /// The client's call identifier.
         call: Call,
-        /// The statements.
+        /// The statements to execute.
         text: Arc<str>,
     },
-    /// Replica to client: it is done, and gave these rows.
+    /// Returns the result of a successful call to the client.
     Done {
-        /// Which call.
+        /// The call that succeeded.
         call: Call,
-        /// What the last `SELECT` gave.
+        /// The result of the last `SELECT`.
         rows: Arc<[Row]>,
-        /// Where it stands in the log, or how far the replica had got that was read.
+        /// The log position of the transaction, or the replica's position for a query.
         position: LogIndex,
     },
-    /// Replica to client: it is not done, and never will be.
+    /// Reports to the client that a call was not executed and never will be.
     Refused {
-        /// Which call.
+        /// The call that succeeded.
         call: Call,
-        /// Why.
+        /// The reason for the refusal.
         reason: Reason,
     },
-    /// Leader to follower: the next records.
+    /// Ships the next records from the leader to a follower.
     Records {
-        /// The place of the first.
+        /// The log position of the first record.
         first: LogIndex,
-        /// Their bytes.
+        /// The encoded records.
         records: Arc<[Bytes]>,
     },
-    /// Leader to follower: the next bytes of my engine's log.
+    /// Ships the next bytes of the leader's engine log to a follower.
     Slice(LogSlice),
-    /// Leader to follower: you have been sent everything up to here.
+    /// Tells a follower how much of the log the leader has sent to it.
     Heartbeat {
         /// The last transaction that was sent.
         shipped: LogIndex,
     },
-    /// Follower to leader: I have everything up to here, durably.
+    /// Reports to the leader that the follower has durably applied all transactions up to a
+    /// position.
     Applied {
-        /// The last transaction.
+        /// The last transaction applied.
         position: LogIndex,
     },
-    /// Follower to leader: I have so much; send me the rest.
+    /// Reports a follower's position to the leader and requests the transactions after it.
     Want {
-        /// The last transaction.
+        /// The last transaction that the follower has.
         have: LogIndex,
     },
-    /// Leader to follower: what comes next for you is no longer there.
+    /// Tells a follower that the transactions it needs next are no longer in the leader's log.
     Gone {
-        /// The first transaction that the log still has comes after this one.
+        /// The position just before the oldest transaction that is still in the log.
         oldest: LogIndex,
     },
 }
@@ -89,8 +90,8 @@ kinds! {
 }
 
 impl Payload for Message {
-    /// What a plain binary encoding takes: a record's own bytes and its length, a slice's bytes and what says where they
-    /// belong.
+    /// Returns the size of the message in a simple binary encoding. Each record contributes its
+    /// bytes plus a length field, and a slice contributes its bytes plus its position metadata.
     fn size_bytes(&self) -> u32 {
         let call_bytes = CALL_BYTES as usize;
         let bytes = match self {
@@ -114,12 +115,12 @@ impl Payload for Message {
     }
 }
 
-/// What a node tells itself later.
+/// A timer set by the leader or a client.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Timer {
-    /// Leader: it is time for heartbeats.
+    /// The leader's next heartbeat is due.
     Heartbeat,
-    /// Client: the call has taken too long.
+    /// A client's call has timed out.
     GiveUp(Call),
 }
 

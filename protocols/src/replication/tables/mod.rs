@@ -1,66 +1,78 @@
-//! Tables, and what a replication log may hold.
+//! Replicated tables, which demonstrate the possible formats of a replication log.
 //!
-//! [Single-leader replication](super::single_leader) ships changes of keys, and does not ask how a user's wish became a
-//! change. Here users write [statements](statement) about rows of tables, and that question is the whole matter: a log can hold what
-//! was asked, what came of it, or what the storage engine made of that (DDIA chapter 5, "Implementation of Replication Logs").
+//! [Single-leader replication](super::single_leader) ships changes to keys, regardless of how a
+//! user's request produced them. Here, users write [statements](statement) that operate on the rows
+//! of tables, and the focus is on how those statements become log records. A log can hold the
+//! statements, the row changes that they caused, or the storage engine's representation of those
+//! changes (DDIA chapter 5, "Implementation of Replication Logs").
 //!
 //! ```text
 //!   UPDATE orders SET state = 'late' WHERE due < NOW()
 //!        │
 //!        ▼  executed by the leader, one transaction at a time
-//!   ┌──────────────────────────────┬───────────────────────────────────────────────────────────┐
-//!   │ log = "statements"           │ the text; each replica has its own idea of NOW()           │
-//!   │       "statements-with-…"    │ the text, where NOW() was 1489622400012345                 │
-//!   │       "mixed"                │ that, or rows where it is not enough                       │
-//!   │       "rows"                 │ update orders 17 to (17, 'lamp', 'late'); …; commit        │
+//!   ┌──────────────────────────────┬─────────────────────────────────────────────────────────────┐
+//!   │ log = "statements"           │ the text; each replica evaluates NOW() itself               │
+//!   │       "statements-with-…"    │ the text, where NOW() was 1489622400012345                  │
+//!   │       "mixed"                │ the text with values, or rows if that is unsafe             │
+//!   │       "rows"                 │ update orders 17 to (17, 'lamp', 'late'); …; commit         │
 //!   │       "engine"               │ put h·orders·16 = …, put mp = 42: bytes of the engine's log │
-//!   │       "triggers"             │ rows that triggers wrote down, by rules of the user        │
-//!   └──────────────────────────────┴───────────────────────────────────────────────────────────┘
+//!   │       "triggers"             │ rows captured by triggers, according to the user's rules    │
+//!   └──────────────────────────────┴─────────────────────────────────────────────────────────────┘
 //!        │
-//!        ▼  shipped when it is durable; no follower is waited for
+//!        ▼  shipped once durable, without waiting for followers
 //! ```
 //!
-//! # Parts
+//! # Modules
 //!
-//! - [`statement`]: the language, and in which of its words replicas differ.
-//! - [`store`]: rows in a storage engine, and transactions.
-//! - [`execute`]: what statements do to rows. [`luck`]: what they get from the replica besides.
-//! - [`kind`]: what of a transaction goes into the log, and when a statement is [unsafe](Unsafe). [`record`]: its bytes.
-//! - [`triggers`]: selective replication by rules, and conflicts.
-//! - [`leader`], [`follower`], [`client`].
+//! - [`statement`] defines the language, including the constructs that can give different results
+//!   on different replicas.
+//! - [`store`] stores rows in a storage engine and implements transactions.
+//! - [`execute`] applies statements to rows, and [`luck`] supplies their nondeterministic inputs.
+//! - [`kind`] decides what is logged for a transaction and when a statement is [unsafe](Unsafe),
+//!   and [`record`] encodes the result.
+//! - [`triggers`] implements rule-based selective replication and handles conflicts.
+//! - [`leader`], [`follower`] and [`client`] implement the roles.
 //!
 //! # Invariants
 //!
-//! 1. The leader executes one transaction at a time. It answers and ships when the transaction is durable in its engine, together
-//!    with its record and its place in the log. So no follower ever has what the leader could lose.
-//! 2. A follower does the transactions of the log in their order, each once: their places are written with what they change.
-//! 3. It says that it has what is durable there.
-//! 4. Replicas that have the same position hold the same rows, where the log is `mixed`, `rows` or `engine`; where it is
-//!    `statements-with-values`, as long as no statement is [unsafe](Unsafe); where it is `statements`, as long as none asks for anything
-//!    that a replica has [of its own](luck). With `triggers` followers hold what the rules let through.
-//! 5. A follower on which a transaction does not work that worked at the leader stops, and says which. (So does MySQL's: "could not
-//!    execute … event", error 1032 or 1062.)
+//! 1. The leader executes one transaction at a time. It responds and ships only when the
+//!    transaction, its record and its log position are durable in the engine. A follower therefore
+//!    never has a transaction that the leader could lose.
+//! 2. A follower applies the log's transactions in order and exactly once, because it writes each
+//!    transaction's position together with its changes.
+//! 3. A follower acknowledges only transactions that it has made durable.
+//! 4. Replicas at the same position hold the same rows if the log is `mixed`, `rows` or `engine`.
+//!    With `statements-with-values`, this holds as long as no statement is [unsafe](Unsafe). With
+//!    `statements`, it holds as long as no statement uses a [replica-specific value](luck). With
+//!    `triggers`, followers hold the rows that the rules let through.
+//! 5. If a transaction succeeded on the leader but fails on a follower, the follower stops and
+//!    reports the transaction. MySQL replicas do the same ("could not execute … event", error 1032
+//!    or 1062).
 //!
 //! # Catching up
 //!
-//! A follower that finds a gap before what it is sent, or hears in a heartbeat of more than it has, says in a `want` what it has, and
-//! the leader goes on from there. A follower that boots says it at once.
+//! A follower may detect a gap before the records that it receives, or learn from a heartbeat that
+//! it is behind. It then reports its position in a `want` message, and the leader continues from
+//! there. A follower also reports its position as soon as it boots.
 //!
 //! # Bounds
 //!
-//! A follower is sent at most [`WINDOW`] transactions ahead of its acknowledgements; what it lacks beyond is read back from the leader's
-//! engine when its turn comes. A client has at most [`OPEN_CALLS_MAX`] calls open. Inboxes are bounded by the host.
+//! The leader sends a follower at most [`WINDOW`] unacknowledged transactions. Later transactions
+//! are read back from the leader's engine when the window allows. A client has at most
+//! [`OPEN_CALLS_MAX`] open calls. The host bounds the inboxes.
 //!
-//! # What real systems do and this does not
+//! # Differences from real systems
 //!
-//! - Transactions that overlap: here none does, so each takes its numbers in the order of the log. In MySQL two inserts may take theirs
-//!   in one order and commit in the other; what a log of bare statements makes of that, it makes here of an insert that took a
-//!   number and failed.
-//! - Group commit: each transaction waits for a sync of its own.
-//! - A change of leaders, retries of clients, a log that is cut at its front: [`single_leader`](super::single_leader) has them, or will. An
-//!   engine may drop its own log, though, and a follower that still needs it is then [lost](Message::Gone), as a PostgreSQL standby is whose
-//!   "requested WAL segment has already been removed".
-//! - An engine that keeps nothing (`memory`) can't lead: after a restart it would know less than its followers.
+//! - Transactions never overlap, so they take their auto-increment numbers in log order. In MySQL,
+//!   two inserts may take their numbers in one order and commit in the other. Here, an insert that
+//!   takes a number and then fails has the same effect on a log of plain statements.
+//! - There is no group commit. Each transaction waits for its own sync.
+//! - There are no leader changes or client retries, and old records are never dropped from the log.
+//!   These features belong to [`single_leader`](super::single_leader). An engine may drop its own
+//!   log, however, and a follower that still needs it is then [lost](Message::Gone), like a
+//!   PostgreSQL standby whose "requested WAL segment has already been removed".
+//! - A replica with the non-persistent `memory` engine cannot lead, because it would be behind its
+//!   followers after a restart.
 
 mod client;
 mod config;

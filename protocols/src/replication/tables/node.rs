@@ -1,4 +1,4 @@
-//! The nodes of the protocol, as their host drives them.
+//! The node type of the tables protocol.
 
 use seedbed_sim::{Halt, NodeId, RequestId, SyncTicket};
 
@@ -10,8 +10,8 @@ use super::replica::Replica;
 use crate::replication::node_role::{NodeRole, nodes};
 
 nodes! {
-    /// Holds the tables.
+    /// A node that stores the tables.
     Replica,
-    /// Asks for what is in them.
+    /// A node that sends requests.
     Client,
 }

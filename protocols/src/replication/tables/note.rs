@@ -12,72 +12,73 @@ use crate::replication::log::{Call, LogIndex};
 use crate::replication::notes::notes;
 use crate::replication::vocabulary;
 
-/// The longest record that a note quotes whole, in characters.
+/// The maximum length, in characters, of a record that a note can quote in full.
 const QUOTED_CHARS_MAX: usize = 160;
 
 notes!(
-    /// An event. It prints as a sentence without its subject, which is the node.
+    /// An event at a node. It is displayed as a sentence whose implied subject is the node.
     #[derive(Clone, Debug, PartialEq, Eq, Hash)]
     pub enum Note {
-        /// A replica came up, recovered, and serves.
+        /// A replica has started, recovered and begun serving requests.
         #[kind = "recovered"]
         Recovered {
-            /// The last transaction that it has.
+            /// The position of the replica's last transaction.
             position: LogIndex,
         },
         /// The leader has logged a transaction.
         #[kind = "logged"]
         Logged {
-            /// Its place.
+            /// The transaction's log position.
             position: LogIndex,
-            /// What the log holds of it.
+            /// The transaction's log record.
             record: Arc<Record>,
-            /// How many bytes that takes.
+            /// The size of the record, in bytes.
             bytes: u64,
         },
-        /// The leader has logged rows, since statements would not do.
+        /// The leader has logged a transaction as rows because its statements are unsafe.
         #[kind = "logged-rows"]
         LoggedRows {
-            /// Why.
+            /// The reason why the statements are unsafe.
             unsafe_for: Unsafe,
         },
         /// A replica refused a transaction.
         #[kind = "refused"]
         Refused {
-            /// Whose.
+            /// The client that sent the transaction.
             client: NodeId,
-            /// Why.
+            /// The reason for the refusal.
             why: Arc<str>,
         },
-        /// The leader passed over a transaction that it has seen, or whose client has gone on.
+        /// The leader ignored a transaction because it was a duplicate, or because a later call
+        /// from the same client had already arrived.
         #[kind = "ignored-copy"]
         IgnoredCopy {
-            /// The client.
+            /// The client that sent the transaction.
             client: NodeId,
-            /// Its call.
+            /// The client's call.
             call: Call,
         },
-        /// A follower has executed a transaction of its own, of which nobody else will hear.
+        /// A follower has executed a local transaction, which is not replicated.
         #[kind = "wrote-for-itself"]
         WroteForItself {
-            /// Whose.
+            /// The client that sent the transaction.
             client: NodeId,
         },
-        /// A follower's row was not what the leader's was.
+        /// A follower's row differed from the leader's row.
         #[kind = "conflict"]
         Conflict {
-            /// In this table.
+            /// The table that contains the row.
             table: Name,
-            /// Whether it gave way to the leader's.
+            /// Whether the leader's row replaced the follower's.
             gave_way: bool,
         },
         AskedForMissing,
-        /// The leader no longer has what a follower lacks.
+        /// The leader no longer has the transactions that a follower needs.
         #[kind = "lost-follower"]
         LostFollower {
-            /// The follower.
+            /// The follower that cannot catch up.
             follower: NodeId,
-            /// The log begins after this transaction.
+            /// The position just before the oldest transaction that is still in the log.
             oldest: LogIndex,
         },
         GaveUp,
@@ -86,7 +87,7 @@ notes!(
 );
 
 impl Note {
-    /// The sentence, with nodes called as `name` says.
+    /// Returns the note as a sentence, using `name` to name the nodes.
     pub fn sentence<N: fmt::Display>(&self, name: impl Fn(NodeId) -> N) -> String {
         match self {
             Self::Recovered {

@@ -1,29 +1,31 @@
-//! What a transaction is in the log.
+//! Log records, which represent transactions in the replication log.
 //!
-//! | kind of log | a record is |
+//! | log format | contents of a record |
 //! |---|---|
 //! | `statements` | the text |
-//! | `statements-with-values` | the text, and what its calls [got](Given) at the leader |
-//! | `rows`, `triggers` | an event for each row that was inserted, updated or deleted, and a commit |
-//! | `mixed` | one or the other |
+//! | `statements-with-values` | the text, and the [results](Given) of its function calls on the leader |
+//! | `rows`, `triggers` | an event for each row that was inserted, updated or deleted, followed by a commit |
+//! | `mixed` | either of the previous two |
 //!
-//! (Where the storage engine's own log is shipped there are no records.) An event names a row by its primary key. Where a
-//! table has none, and where a trigger wrote the event, it holds all of the old row. A new row stands there whole.
+//! There are no records if the storage engine's own log is shipped. An event identifies an existing
+//! row by its primary key. If the table has no primary key, or if a trigger wrote the event, the
+//! event holds the entire old row instead. New rows are always stored in full.
 //!
-//! # The bytes
+//! # Encoding
 //!
 //! ```text
-//!   0 · text · what of these follows (one bit each: 1, 2, 4, 8)
+//!   0 · text · flags for the fields that follow (one bit each: 1, 2, 4, 8)
 //!       · now · seed, 8 bytes · list of (table, number) · list of (sequence, number)
 //!   1 · table · new row                       inserted
 //!   2 · table · key or old row · new row      updated
 //!   3 · table · key or old row                deleted
 //!   4 · sequence · next number                moved
-//!   5 · text                                  a table, column, sequence or trigger was made
-//!   6                                         committed: without it, a transaction did not come whole
+//!   5 · text                                  a table, column, sequence or trigger was created
+//!   6                                         committed; a transaction without this marker is incomplete
 //! ```
 //!
-//! Numbers, texts and rows are as in [`encoding`](super::encoding); a key is a value, an old row is `2` and a row.
+//! Numbers, texts and rows are encoded as described in [`encoding`](super::encoding). A key is
+//! encoded as a value, and an old row as `2` followed by the row.
 
 use std::fmt;
 use std::sync::Arc;
@@ -41,79 +43,80 @@ const MOVED: u8 = 4;
 const DEFINED: u8 = 5;
 const COMMITTED: u8 = 6;
 
-/// Stands before an old row, where a key has its kind.
+/// The tag that precedes an old row. It takes the place of a key's type tag.
 const WHOLE: u8 = 2;
 
-/// A transaction as followers are sent it.
+/// A transaction in the form that is sent to followers.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Record {
-    /// Do this too.
+    /// Statements that the follower executes.
     Statements {
-        /// What the user wrote.
+        /// The text that the user wrote.
         text: Arc<str>,
-        /// What it got at the leader, as far as it says so.
+        /// The nondeterministic values used on the leader, if the log format records them.
         given: Given,
     },
-    /// This has changed.
+    /// The changes that the transaction made.
     Events(Vec<Event>),
 }
 
-/// What statements got from the replica that executed them, and not from the rows. What they did not ask for is not here.
+/// The values that statements obtained from the executing replica rather than from table rows. Only
+/// the values that the statements requested are included.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Given {
-    /// What `NOW()` was.
+    /// The result of `NOW()`.
     pub now: Option<i64>,
-    /// What `RAND()` was drawn from.
+    /// The seed of `RAND()`.
     pub seed: Option<u64>,
-    /// By table: the first number that a row got by itself.
+    /// The first auto-increment value assigned in each table.
     pub numbers: Vec<(Name, i64)>,
-    /// By sequence: the first number that was taken.
+    /// The first value taken from each sequence.
     pub sequences: Vec<(Name, i64)>,
 }
 
-/// Something that a transaction has changed.
+/// A single change made by a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Event {
-    /// A row is new.
+    /// A row was inserted.
     Inserted {
-        /// In this table.
+        /// The table that contains the row.
         table: Name,
-        /// It.
+        /// The new row.
         row: Row,
     },
-    /// A row is another.
+    /// A row was updated.
     Updated {
-        /// In this table.
+        /// The table that contains the row.
         table: Name,
-        /// What it was.
+        /// The row before the update.
         old: Old,
-        /// What it is.
+        /// The row after the update.
         new: Row,
     },
-    /// A row is gone.
+    /// A row was deleted.
     Deleted {
-        /// From this table.
+        /// The table that contained the row.
         table: Name,
-        /// What it was.
+        /// The row before the update, identified by its primary key or by all its values.
         old: Old,
     },
-    /// A sequence has moved.
+    /// A sequence has advanced.
     Moved {
-        /// Which.
+        /// The name of the sequence.
         sequence: Name,
-        /// The number that it gives next.
+        /// The next value of the sequence.
         next: i64,
     },
-    /// A table, a column, a sequence or a trigger was made.
+    /// A table, a column, a sequence or a trigger was created.
     Defined(Arc<str>),
 }
 
-/// How an event names a row that was there before.
+/// The way in which an event identifies an existing row.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Old {
-    /// By its primary key.
+    /// The row's primary key.
     Key(Value),
-    /// By all that it held.
+    /// All values of the row.
     Row(Row),
 }
 
@@ -124,7 +127,8 @@ impl Given {
 }
 
 impl Record {
-    /// Its bytes, in the parts in which triggers write them: an event each, and the commit.
+    /// Returns the record's encoding, split into the parts that triggers write. There is one part
+    /// for each event and one for the commit.
     pub(super) fn parts(&self) -> Vec<Bytes> {
         let part = |push: &dyn Fn(&mut Vec<u8>)| {
             let mut out = Vec::new();
@@ -144,15 +148,15 @@ impl Record {
         }
     }
 
-    /// Its bytes.
+    /// Returns the record's encoding.
     pub(super) fn encoded(&self) -> Bytes {
         self.parts().concat().into()
     }
 
-    /// The record that these are the bytes of.
+    /// Decodes a record from `bytes`.
     ///
     /// # Errors
-    /// What is wrong with them.
+    /// Returns a description of the problem if the bytes are not a valid record.
     pub(super) fn decode(bytes: &[u8]) -> Result<Self, String> {
         if bytes.is_empty() {
             return Err("a transaction without a byte".to_owned());
@@ -305,7 +309,8 @@ fn read_old(reader: &mut Reader<'_>) -> Option<Old> {
     reader.row().map(Old::Row)
 }
 
-/// As a person reads it: `UPDATE …, where NOW() was 17`, `insert orders (17, 'lamp'); commit`.
+/// Formats the record in human-readable form, such as `UPDATE …, where NOW() was 17` or
+/// `insert orders (17, 'lamp'); commit`.
 impl fmt::Display for Record {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -354,7 +359,7 @@ impl fmt::Display for Old {
     }
 }
 
-/// `(17, 'lamp')`
+/// Formats a row, as in `(17, 'lamp')`.
 fn shown(row: &[Value]) -> String {
     let values = row.iter().map(|value| match value {
         Value::Int(number) => number.to_string(),

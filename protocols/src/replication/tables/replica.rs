@@ -1,4 +1,5 @@
-//! What leader and follower have in common: tables, a position, and answers to those who only read.
+//! The behaviour shared by leaders and followers, which both store tables, track a position and
+//! answer queries.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -29,48 +30,50 @@ use crate::storage::{
 const LOG: u8 = b'l';
 const POSITION_KEY: &[u8] = b"mp";
 const CALL_PREFIX: &[u8] = b"mc";
-/// The first key after all calls.
+/// The exclusive upper bound of the key range that stores client calls.
 const AFTER_CALLS: &[u8] = b"md";
 
-/// After how many transactions a replica does a slice of its engine's own work, unless its settings say otherwise.
+/// The default number of transactions between two slices of engine maintenance.
 const MAINTAIN_EVERY: u64 = 256;
 
-/// A replica.
+/// A replica in a cluster with tables.
 #[derive(Clone)]
 pub struct Replica {
     core: Core,
     role: Role,
 }
 
-/// A replica's role, with what only this role needs.
+/// A replica's role, with the state specific to that role.
 #[derive(Clone)]
 enum Role {
     Leader(Leader),
     Follower(Follower),
 }
 
-/// What a replica holds, whatever its role.
+/// The part of a replica's state that is independent of its role.
 #[derive(Clone)]
 pub(super) struct Core {
     pub(super) config: ReplicaConfig,
     pub(super) store: Store,
-    /// The last transaction in the log that this replica has; all of them are durable when a handler ends.
+    /// The log position of this replica's last transaction. All transactions up to this position
+    /// are durable by the time a handler returns.
     pub(super) position: LogIndex,
-    /// The last call of each client that has asked this replica to change something.
+    /// The last write call that this replica has received from each client.
     calls: BTreeMap<NodeId, Call>,
-    /// The last slice of the engine's own work was done after this transaction.
+    /// The position at which the last slice of engine maintenance ran.
     maintained: LogIndex,
-    /// The size of the records that it has logged since it started. An engine's own log has no records.
+    /// The total size of the records logged since the replica started. Shipping an engine's own log
+    /// produces no records.
     logged_bytes: u64,
     start: StartStatus,
 }
 
-/// Who commits a transaction, and for whom.
+/// The set of replicas for which a transaction is committed.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Audience {
-    /// The leader, for all.
+    /// The leader commits the transaction for all replicas.
     Everybody,
-    /// A follower, for itself.
+    /// A follower commits the transaction only locally.
     Itself,
 }
 
@@ -97,7 +100,8 @@ impl NodeRole<Node> for Replica {
                 leader.on_execute(core, (from, call), &text, cx)
             }
             (Role::Follower(_), Message::Execute { call, text }) => {
-                // Where triggers ship what they are told to, a follower is a database of its own.
+                // With trigger-based replication, a follower is an independent database and accepts
+                // writes.
                 if core.config.settings.log != LogKind::Triggers {
                     let reason = Reason::WrongNode;
                     cx.send(from, Message::Refused { call, reason });
@@ -127,7 +131,7 @@ impl NodeRole<Node> for Replica {
         }
     }
 
-    /// It is time for a heartbeat.
+    /// Sends the heartbeats that are due.
     fn on_timer(&mut self, _: Timer, cx: &mut Cx<'_>) -> Handled {
         match &mut self.role {
             Role::Leader(leader) => leader.on_heartbeat_due(&mut self.core, cx),
@@ -211,7 +215,8 @@ impl Core {
         Ok(core)
     }
 
-    /// Stops a leader whose engine can't do what is asked of it.
+    /// Halts the leader if its engine is unsuitable for a leader or does not support the configured
+    /// log format.
     fn check_that_it_can_lead(&mut self, disk: &mut dyn Disk) -> Handled {
         let engine = self.config.storage.engine;
         if engine == EngineKind::Memory {
@@ -228,7 +233,7 @@ impl Core {
         Ok(())
     }
 
-    /// The position as the engine has it: it was written with the rows.
+    /// Reads the replica's log position from the engine, which stores it together with the rows.
     pub(super) fn read_position(&mut self, disk: &mut dyn Disk) -> Result<LogIndex, EngineError> {
         let value = self.store.engine.get(disk, POSITION_KEY, None)?;
         Ok(LogIndex(value.map_or(0, |value| u64_at_end(&value))))
@@ -255,7 +260,7 @@ impl Core {
         Ok(())
     }
 
-    /// What this replica gives to a statement that it executes.
+    /// Returns this replica's current time and a random seed for executing statements.
     pub(super) fn own(cx: &mut Cx<'_>) -> Own {
         let micros = cx.wall_clock().as_nanos() / 1_000;
         Own {
@@ -264,7 +269,7 @@ impl Core {
         }
     }
 
-    /// Answers who only reads.
+    /// Answers a read-only query.
     fn on_query(&mut self, client: NodeId, call: Call, text: &str, cx: &mut Cx<'_>) -> Handled {
         let mut luck = Luck::new(Self::own(cx));
         let answer = match parse(text) {
@@ -294,7 +299,7 @@ impl Core {
         }
     }
 
-    /// Executes a transaction, and answers its client once it is durable.
+    /// Executes a transaction, and responds to the client once the transaction is durable.
     pub(super) fn execute(
         &mut self,
         (client, call): (NodeId, Call),
@@ -302,7 +307,8 @@ impl Core {
         audience: Audience,
         cx: &mut Cx<'_>,
     ) -> Handled {
-        // A copy, or one that a later call has overtaken. Whoever was to be answered was, or waits no longer.
+        // The call is a duplicate or has been overtaken by a later call. The client has already
+        // received a response or is no longer waiting.
         if self.calls.get(&client).is_some_and(|last| *last >= call) {
             cx.note(Note::IgnoredCopy { client, call });
             return Ok(());
@@ -311,8 +317,9 @@ impl Core {
         let (rows, logged) = match self.commit((client, call), text, (own, audience), cx.disk()) {
             Ok(done) => done,
             Err(failure) => {
-                // It is over, though it has no row: a copy that comes later might fare better, and its client was told that it
-                // failed. After a restart this is forgotten; but then connections bring nothing that was on its way before.
+                // Remember the failed call in memory. Otherwise, a duplicate could succeed after
+                // the client had been notified of the failure. A restart erases this record, but
+                // that is safe because connections do not deliver messages sent before the restart.
                 self.calls.insert(client, call);
                 return refuse(failure, (client, call), cx);
             }
@@ -354,7 +361,8 @@ impl Core {
         Ok(())
     }
 
-    /// Executes a transaction, and writes what it changes with its record and its place in the log.
+    /// Executes a transaction, and writes its changes together with its record and its log
+    /// position.
     fn commit(
         &mut self,
         (client, call): (NodeId, Call),
@@ -401,7 +409,7 @@ impl Core {
         Ok((rows, logged))
     }
 
-    /// The record at a place of the log.
+    /// Reads the record at a log position.
     pub(super) fn record(
         &mut self,
         disk: &mut dyn Disk,
@@ -416,7 +424,8 @@ impl Core {
         let forward = ScanDirection::Forward;
         let engine = &mut self.store.engine;
         if self.config.storage.engine == EngineKind::Hash {
-            // A hash index has no order, so a scan would visit every key. These gets make the same reads.
+            // A hash index is unordered, so a scan would visit every key. Use point lookups to read
+            // the same entries instead.
             let mut key = from;
             while let Some(value) = engine.get(disk, &key, None)? {
                 parts.push(storage::Row { key, value });
@@ -435,7 +444,7 @@ impl Core {
         }
     }
 
-    /// Does a slice of the engine's own work, if that is due.
+    /// Runs a slice of engine maintenance if one is due.
     pub(super) fn maintain(&mut self, disk: &mut dyn Disk) -> Result<(), EngineError> {
         let maintenance = self.config.storage.maintenance;
         let every = maintenance.every_entries.unwrap_or(MAINTAIN_EVERY);
@@ -448,7 +457,7 @@ impl Core {
     }
 }
 
-/// Tells a client that its transaction did not happen; or stops, where that is not its fault.
+/// Notifies a client that its transaction was refused, or halts the replica if the engine failed.
 fn refuse(failure: Failure, (client, call): (NodeId, Call), cx: &mut Cx<'_>) -> Handled {
     match failure {
         Failure::Refused(why) => {
@@ -462,7 +471,7 @@ fn refuse(failure: Failure, (client, call): (NodeId, Call), cx: &mut Cx<'_>) -> 
     }
 }
 
-/// What says in the engine how far a replica is.
+/// Returns the change that stores a replica's position in the engine.
 pub(super) fn position_row(position: LogIndex) -> Change {
     let value = Bytes::copy_from_slice(&position.0.to_be_bytes());
     Change::Put(Bytes::from_static(POSITION_KEY), value)

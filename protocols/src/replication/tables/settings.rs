@@ -1,4 +1,4 @@
-//! The settings of a cluster with tables, declared once. See [`settings`](crate::settings).
+//! The setting declarations for a cluster with tables. See [`settings`](crate::settings).
 
 use super::config::Settings;
 use super::kind::LogKind;

@@ -1,7 +1,8 @@
-//! Rows in a storage engine, and transactions on them.
+//! The storage of rows in a storage engine, and transactions on those rows.
 //!
-//! A table is a *heap*: each row has a place, and stays there when it is updated. A new row takes the first place that a
-//! deleted one has left, or the next at the end. Unique columns have an index from values to places.
+//! A table is a *heap*. Each row has a position, called its place, which does not change when the
+//! row is updated. A new row takes the first place freed by a deletion, or else the next place at
+//! the end. Each unique column has an index that maps values to places.
 //!
 //! ```text
 //!   engine key                        value                                   (places and positions big-endian)
@@ -15,20 +16,22 @@
 //!   m c · client u32                  session u32 · call u64                  the client's last transaction
 //! ```
 //!
-//! # What a replica knows by itself
+//! # Replica-local state
 //!
-//! Two things about a table are in memory alone: which places are *free*, and the next *number* of a column that counts. After a
-//! restart no place is known to be free, so new rows go to the end, and the next number is one more than the greatest that
-//! is there. (So it is with PostgreSQL's free space map, which no log makes safe, and with the counters of MySQL's InnoDB up to
-//! version 5.7.) As long as one replica writes and the others copy its rows, nobody notices. Where each executes the
-//! statements itself, two replicas of which one has restarted hold the same rows in another order, and give other numbers.
+//! Two facts about a table are kept only in memory: which places are *free*, and the next *number*
+//! of an auto-increment column. After a restart, no place is known to be free, so new rows go to
+//! the end, and numbering continues after the highest number present. PostgreSQL's free space map,
+//! which is not logged, and the counters of MySQL's InnoDB up to version 5.7 behave similarly. This
+//! is invisible as long as one replica writes and the others copy its rows. If each replica
+//! executes the statements itself, however, a restarted replica stores the same rows in a different
+//! order and assigns different numbers.
 //!
 //! # Transactions
 //!
-//! What a [`Transaction`] changes is kept beside the engine until it commits, in one write of the engine that is whole after a
-//! crash, or gone, and the log's record and position with it. That is why there is nothing to be brought in step after a
-//! crash, as MySQL has to with its binary log and the engine's. A transaction that fails leaves nothing but a gap in the
-//! numbers, as in real systems.
+//! A [`Transaction`] buffers its changes outside the engine until it commits. It then stores the
+//! changes, the log record and the position in a single atomic engine write. Nothing therefore has
+//! to be reconciled after a crash, whereas MySQL must reconcile its binary log with the engine's
+//! log. As in real systems, a failed transaction leaves only a gap in the auto-increment numbers.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
@@ -45,10 +48,11 @@ use crate::storage::{
     Bounds, Change, Engine, EngineError, EngineSetup, Lsn, Recovery, ScanDirection, open_engine,
 };
 
-/// The table that `get`, `put` and `delete` are about. It is always there, and statements can use it too.
+/// The name of the table that `get`, `put` and `delete` use. It always exists, and statements can
+/// also use it.
 pub const KEYS_TABLE: &str = "keys";
 
-/// The longest text in a unique column, in bytes.
+/// The maximum length of a text in a unique column, in bytes.
 pub const UNIQUE_BYTES_MAX: usize = 32 * 1024;
 
 const HEAP: u8 = b'h';
@@ -57,17 +61,18 @@ const SCHEMA: u8 = b's';
 const SEQUENCE: u8 = b'q';
 const TRIGGER: u8 = b't';
 
-/// Why a transaction did not happen.
+/// The reason why a transaction failed.
 #[derive(Debug)]
 pub(super) enum Failure {
-    /// What it asks for can't be done: why, as half a sentence.
+    /// The transaction is invalid. The string gives the reason as a sentence fragment.
     Refused(String),
-    /// The engine can't go on.
+    /// The engine has failed and cannot continue.
     Engine(EngineError),
 }
 
 impl From<EngineError> for Failure {
-    /// What is too large for the engine is the user's mistake; the engine is as it was.
+    /// Treats data that is too large for the engine as a user error, because the engine is left
+    /// unchanged.
     fn from(error: EngineError) -> Self {
         match error {
             EngineError::KeyTooLong(_)
@@ -78,14 +83,15 @@ impl From<EngineError> for Failure {
     }
 }
 
-/// Says no.
+/// Returns an error that refuses the transaction for the given reason.
 pub(super) fn refuse<T>(why: impl Into<String>) -> Result<T, Failure> {
     Err(Failure::Refused(why.into()))
 }
 
-/// The tables of one replica. See the [module](self).
+/// The tables of one replica. See the [module](self) documentation.
 ///
-/// The disk is an argument of every call that needs it, and must be the same each time.
+/// Every method that needs the disk takes it as an argument, and must always be given the same
+/// disk.
 #[derive(Clone)]
 pub(super) struct Store {
     pub(super) engine: Box<dyn Engine>,
@@ -93,25 +99,26 @@ pub(super) struct Store {
     heaps: BTreeMap<Name, Heap>,
 }
 
-/// What is known of a table's places and numbers, until the replica stops.
+/// The in-memory state of a table's places and auto-increment numbers. It is lost when the replica
+/// stops.
 #[derive(Clone, Debug, Default)]
 struct Heap {
-    /// After the last row.
+    /// The place after the last row.
     end: u64,
     free: BTreeSet<u64>,
     next_number: i64,
 }
 
-/// A transaction that has not ended: what it has changed so far is seen by itself alone.
+/// An open transaction. Its changes are not visible outside the transaction.
 pub(super) struct Transaction<'a> {
     store: &'a mut Store,
     disk: &'a mut dyn Disk,
     changed: BTreeMap<Bytes, Option<Bytes>>,
-    /// What it has changed, row by row.
+    /// The transaction's changes, row by row.
     pub(super) events: Vec<Event>,
-    /// Places that new rows have taken.
+    /// The places taken by inserted rows.
     taken: Vec<(Name, u64)>,
-    /// Places that rows have left.
+    /// The places vacated by deleted rows.
     left: Vec<(Name, u64)>,
 }
 
@@ -136,14 +143,16 @@ impl Store {
         }
     }
 
-    /// The rows of all tables, as people and checkers see them: see [`Transaction::contents`].
+    /// Returns the rows of all tables in the form used by views and checkers. See
+    /// [`Transaction::contents`].
     pub(super) fn contents(&mut self, disk: &mut dyn Disk) -> Result<Vec<(Bytes, Bytes)>, Failure> {
         self.begin(disk).contents()
     }
 }
 
 impl Transaction<'_> {
-    /// Makes all of it happen, and these changes with it. Returns how far the engine's log goes then.
+    /// Commits the transaction together with the additional changes in `with`, and returns the new
+    /// end of the engine's log.
     pub(super) fn commit(mut self, with: Vec<Change>) -> Result<Lsn, Failure> {
         let changed = std::mem::take(&mut self.changed);
         let changes = changed.into_iter().map(|(key, value)| match value {
@@ -164,7 +173,7 @@ impl Transaction<'_> {
         }
     }
 
-    /// Forgets it.
+    /// Discards the transaction's changes.
     pub(super) fn roll_back(mut self) {
         let taken = std::mem::take(&mut self.taken);
         self.free(taken);
@@ -194,7 +203,7 @@ impl Transaction<'_> {
         self.changed.insert(key.into(), None);
     }
 
-    /// All keys that begin so, in their order, with their values.
+    /// Returns all keys that start with `prefix`, in order and with their values.
     fn scan(&mut self, prefix: &[u8]) -> Result<Vec<(Bytes, Bytes)>, Failure> {
         let end = after(prefix);
         let bounds = Bounds {
@@ -222,7 +231,7 @@ impl Transaction<'_> {
         Ok(merged.into_iter().collect())
     }
 
-    /// The last key in the engine that begins so.
+    /// Returns the last key in the engine that starts with `prefix`.
     fn last_key(&mut self, prefix: &[u8]) -> Result<Option<Bytes>, Failure> {
         let end = after(prefix);
         let bounds = Bounds {
@@ -237,7 +246,7 @@ impl Transaction<'_> {
         Ok(rows.pop().map(|row| row.key))
     }
 
-    // What there is: tables, sequences, triggers.
+    // The following methods manage tables, sequences and triggers.
 
     pub(super) fn schema(&mut self, table: &str) -> Result<Schema, Failure> {
         if table == KEYS_TABLE {
@@ -280,7 +289,7 @@ impl Transaction<'_> {
         Ok(())
     }
 
-    /// The number that a sequence gives next.
+    /// Returns the next value of a sequence.
     pub(super) fn sequence(&mut self, sequence: &str) -> Result<i64, Failure> {
         match self.get(&named(SEQUENCE, sequence))? {
             Some(next) => number_at_end(&next),
@@ -290,7 +299,8 @@ impl Transaction<'_> {
 
     pub(super) fn move_sequence(&mut self, sequence: &Name, next: i64) {
         self.put(named(SEQUENCE, sequence), next.to_be_bytes().to_vec());
-        // Where a transaction takes many numbers, the last move says it all.
+        // If a transaction takes several values from the same sequence, only the last event needs
+        // to be kept.
         let is_same =
             |event: &Event| matches!(event, Event::Moved { sequence: it, .. } if it == sequence);
         self.events.retain(|event| !is_same(event));
@@ -304,7 +314,7 @@ impl Transaction<'_> {
         self.put(named(TRIGGER, &trigger.table), text.as_bytes().to_vec());
     }
 
-    /// The trigger of a table; `None` where nobody has made one.
+    /// Returns the table's trigger, or `None` if it has no trigger.
     pub(super) fn trigger(&mut self, table: &str) -> Result<Option<Trigger>, Failure> {
         let Some(text) = self.get(&named(TRIGGER, table))? else {
             return Ok(None);
@@ -317,9 +327,9 @@ impl Transaction<'_> {
         }
     }
 
-    // Rows.
+    // The following methods access rows.
 
-    /// All rows of a table in the order of their places.
+    /// Returns all rows of a table in heap order.
     pub(super) fn rows(&mut self, schema: &Schema) -> Result<Vec<(u64, Row)>, Failure> {
         let rows = self.scan(&of_table(HEAP, &schema.name))?;
         rows.iter()
@@ -332,7 +342,7 @@ impl Transaction<'_> {
             .collect()
     }
 
-    /// The row that has this value in a unique column.
+    /// Returns the row that has `value` in a unique column.
     pub(super) fn find(
         &mut self,
         schema: &Schema,
@@ -352,7 +362,7 @@ impl Transaction<'_> {
         Ok(Some((place, read_row(schema, &row)?)))
     }
 
-    /// Puts a new row into the first place that is free.
+    /// Inserts a row at the first free place.
     pub(super) fn insert(&mut self, schema: &Schema, row: Row) -> Result<(), Failure> {
         self.check(schema, &row, None)?;
         let place = self.take_place(schema)?;
@@ -362,7 +372,7 @@ impl Transaction<'_> {
         Ok(())
     }
 
-    /// Puts another row into the place of an old one.
+    /// Replaces a row in place.
     pub(super) fn update(
         &mut self,
         schema: &Schema,
@@ -381,7 +391,7 @@ impl Transaction<'_> {
         Ok(())
     }
 
-    /// Takes a row away.
+    /// Deletes a row.
     pub(super) fn remove(
         &mut self,
         schema: &Schema,
@@ -397,7 +407,8 @@ impl Transaction<'_> {
         Ok(())
     }
 
-    /// Refuses a row whose unique values another one has. `old` is the row whose place it takes.
+    /// Rejects a row if another row already has one of its unique values. `old` is the row being
+    /// replaced, if any.
     fn check(&mut self, schema: &Schema, row: &Row, old: Option<&Row>) -> Result<(), Failure> {
         for (index, value) in row.iter().enumerate() {
             let stays = old.is_some_and(|old| old[index] == *value);
@@ -449,7 +460,8 @@ impl Transaction<'_> {
         Ok(place)
     }
 
-    /// What is known of a table's places. The first time in the replica's life, that is no more than its rows say.
+    /// Returns a table's heap state. The state is rebuilt from the stored rows the first time it is
+    /// used after the replica starts.
     fn heap(&mut self, schema: &Schema) -> Result<&mut Heap, Failure> {
         if !self.store.heaps.contains_key(&schema.name) {
             let last = self.last_key(&of_table(HEAP, &schema.name))?;
@@ -470,7 +482,8 @@ impl Transaction<'_> {
         Ok(heap.expect("it was put there, if it was not there"))
     }
 
-    /// The next number of a column that counts. Who takes it does not give it back, whatever becomes of the transaction.
+    /// Takes the next number of an auto-increment column. The number is consumed even if the
+    /// transaction fails.
     pub(super) fn take_number(&mut self, schema: &Schema) -> Result<i64, Failure> {
         let heap = self.heap(schema)?;
         let number = heap.next_number;
@@ -478,22 +491,24 @@ impl Transaction<'_> {
         Ok(number)
     }
 
-    /// Goes on counting from here.
+    /// Sets the next auto-increment number.
     pub(super) fn count_from(&mut self, schema: &Schema, next: i64) -> Result<(), Failure> {
         self.heap(schema)?.next_number = next;
         Ok(())
     }
 
-    /// A row has this number, which nobody was given: counting goes on after it.
+    /// Advances the auto-increment counter past a number that was supplied explicitly.
     pub(super) fn count_past(&mut self, schema: &Schema, number: i64) -> Result<(), Failure> {
         let heap = self.heap(schema)?;
         heap.next_number = heap.next_number.max(number.saturating_add(1));
         Ok(())
     }
 
-    /// What there is, as keys and values: of the table [`KEYS_TABLE`] as it is; of other tables a line for each row, such as
-    /// `orders/17` with `item=lamp state=sent`; where a table has no primary key, how often it holds a row, as
-    /// `visits/anna, 17`; of a sequence `tickets/next`. In which places rows stand is no part of it.
+    /// Returns the contents of all tables as keys and values, independently of the rows' places.
+    /// The table [`KEYS_TABLE`] is returned unchanged. Other tables have one entry per row, such as
+    /// `orders/17` with the value `item=lamp state=sent`. A table without a primary key maps each
+    /// distinct row, such as `visits/anna, 17`, to its number of occurrences. A sequence appears
+    /// under a key such as `tickets/next`.
     fn contents(&mut self) -> Result<Vec<(Bytes, Bytes)>, Failure> {
         let mut contents = BTreeMap::new();
         for (_, row) in self.rows(&keys_schema())? {
@@ -539,7 +554,7 @@ impl Transaction<'_> {
     }
 }
 
-/// The table that is always there.
+/// Returns the schema of the built-in key table.
 pub(super) fn keys_schema() -> Schema {
     let column = |name: &str, role| Column {
         name: name.into(),
@@ -555,29 +570,29 @@ pub(super) fn keys_schema() -> Schema {
     }
 }
 
-/// The statement that reads a key.
+/// Returns the statement that reads a key.
 pub(super) fn read_of(key: &str) -> String {
     format!("SELECT value FROM {KEYS_TABLE} WHERE key = {}", quoted(key))
 }
 
-/// The statement that sets a key.
+/// Returns the statement that sets a key.
 pub(super) fn write_of(key: &str, value: &str) -> String {
     let (key, value) = (quoted(key), quoted(value));
     format!("REPLACE INTO {KEYS_TABLE} (key, value) VALUES ({key}, {value})")
 }
 
-/// The statement that removes a key.
+/// Returns the statement that removes a key.
 pub(super) fn delete_of(key: &str) -> String {
     format!("DELETE FROM {KEYS_TABLE} WHERE key = {}", quoted(key))
 }
 
-/// Where the column stands that counts by itself.
+/// Returns the position of the auto-increment column, if there is one.
 pub(super) fn counting(schema: &Schema) -> Option<usize> {
     let mut columns = schema.columns.iter();
     columns.position(|column| column.role == ColumnRole::CountingKey)
 }
 
-/// What is in the engine is not what was put there.
+/// Returns a `Failure` reporting that the engine contains corrupt data.
 fn corrupt(what: String) -> Failure {
     Failure::Engine(EngineError::Corrupt {
         file: "the engine".to_owned(),
@@ -586,7 +601,7 @@ fn corrupt(what: String) -> Failure {
     })
 }
 
-/// The number in the last eight bytes.
+/// Decodes the number in the last eight bytes.
 fn number_at_end(bytes: &[u8]) -> Result<i64, Failure> {
     let number = bytes.last_chunk::<8>().map(|it| i64::from_be_bytes(*it));
     number.ok_or_else(|| corrupt("a number is missing".to_owned()))
@@ -595,7 +610,7 @@ fn number_at_end(bytes: &[u8]) -> Result<i64, Failure> {
 fn read_row(schema: &Schema, bytes: &[u8]) -> Result<Row, Failure> {
     let row = Reader::new(bytes).row();
     let mut row = row.ok_or_else(|| corrupt(format!("a row of {} is no row", schema.name)))?;
-    // It may be older than a column.
+    // The row may have been written before some columns were added.
     let newer = schema.columns.iter().skip(row.len());
     row.extend(newer.map(|column| column.kind.nothing()));
     Ok(row)
@@ -638,12 +653,12 @@ fn read_schema(table: &str, bytes: &[u8]) -> Result<Schema, Failure> {
     }
 }
 
-/// `kind · name`
+/// Builds the engine key `kind · name`.
 fn named(kind: u8, name: &str) -> Vec<u8> {
     [&[kind], name.as_bytes()].concat()
 }
 
-/// `kind · table · 0`. No name has a zero in it.
+/// Builds the key prefix `kind · table · 0`. Names never contain a zero byte.
 fn of_table(kind: u8, table: &str) -> Vec<u8> {
     [&[kind], table.as_bytes(), &[0]].concat()
 }
@@ -665,7 +680,8 @@ fn index_key(schema: &Schema, column: usize, value: &Value) -> Vec<u8> {
     key
 }
 
-/// The first key after all that begin with `prefix`, whose last byte is not the greatest.
+/// Returns the first key after all keys that start with `prefix`. The prefix's last byte must be
+/// less than 255.
 fn after(prefix: &[u8]) -> Vec<u8> {
     let mut end = prefix.to_vec();
     *end.last_mut().expect("a prefix of at least a byte") += 1;

@@ -1,8 +1,10 @@
-//! Triggers that write changes to a table of changes, and what followers do where their rows are not the leader's.
+//! Trigger-based replication, in which triggers write changes to a change table, and followers
+//! resolve rows that differ from the leader's.
 //!
-//! A trigger runs for each row that a transaction changes, and writes what has changed to the log's table, a row for each
-//! event with all of the old row in it: that is what it costs, besides the [time](TRIGGER_TIME) of each run. A table has one
-//! that writes everything, until a user makes another:
+//! A trigger runs for each row that a transaction changes, and writes the change to the log table.
+//! It writes one row per event, including the entire old row. These extra writes are a cost of
+//! using triggers, as is the [time](TRIGGER_TIME) that each run takes. A table's default trigger
+//! records every change until a user creates a different trigger:
 //!
 //! ```text
 //!   CREATE TRIGGER ON orders WHEN state <> 'draft' ON CONFLICT KEEP GREATER at
@@ -11,11 +13,13 @@
 //!   follower                         insert                   update                  delete
 //! ```
 //!
-//! The follower is a database of its own: users may write to it, and nobody is told. So it compares the old row of an event
-//! with what it holds. Where they differ there is a *conflict*, and the trigger's rule says whose row stays.
+//! The follower is an independent database, which users may write to without notifying any other
+//! replica. It therefore compares the old row in each event with its own row. If they differ, there
+//! is a *conflict*, and the trigger's rule determines which row is kept.
 //!
-//! What real systems do and this does not: run any code in a trigger, send only some columns, or tables under other names;
-//! carry the follower's own writes back (Bucardo does: that is multi-leader replication).
+//! Real systems can also run arbitrary code in a trigger, send only some columns, and replicate
+//! tables under other names. Bucardo also replicates the follower's own writes back, which is
+//! multi-leader replication. None of this is implemented here.
 
 use seedbed_sim::Span;
 
@@ -26,26 +30,26 @@ use super::record::{Event, Old};
 use super::statement::{Conflict, Name, Schema, Trigger, parse};
 use super::store::{Failure, Transaction, refuse};
 
-/// How long a trigger takes for a row.
+/// The time that a trigger takes per row.
 pub const TRIGGER_TIME: Span = Span::from_micros(10);
 
-/// What triggers did in a transaction.
+/// A summary of the trigger activity in a transaction.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(super) struct Fired {
-    /// For so many rows.
+    /// The number of rows for which triggers fired.
     pub(super) rows: u64,
 }
 
-/// A row of a follower that was not what its leader's was.
+/// A conflict between a follower's row and the leader's old row.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Clash {
-    /// Where.
+    /// The table that contains the row.
     pub(super) table: Name,
-    /// Whether it gave way to the leader's.
+    /// Whether the follower's row was replaced by the leader's.
     pub(super) gave_way: bool,
 }
 
-/// What the triggers of all tables write of what a transaction has changed.
+/// Runs the triggers on a transaction's changes, and returns the events that they write.
 pub(super) fn fire(transaction: &mut Transaction<'_>) -> Result<(Vec<Event>, Fired), Failure> {
     let (mut written, mut fired) = (Vec::new(), Fired::default());
     for event in transaction.events.clone() {
@@ -70,7 +74,8 @@ pub(super) fn fire(transaction: &mut Transaction<'_>) -> Result<(Vec<Event>, Fir
     Ok((written, fired))
 }
 
-/// An event as those see it who see only the rows that the trigger is for.
+/// Rewrites an event as it appears to a follower that receives only the rows matching the trigger's
+/// conditions.
 fn seen_by(trigger: &Trigger, schema: &Schema, event: Event) -> Result<Option<Event>, Failure> {
     let is_seen = |row: &Row| is_true_of(&trigger.conditions, schema, row);
     let table = schema.name.clone();
@@ -101,16 +106,16 @@ fn seen_by(trigger: &Trigger, schema: &Schema, event: Event) -> Result<Option<Ev
     })
 }
 
-/// How sure a follower is that it holds what its leader held.
+/// A follower's assumption about whether its rows match the leader's.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Trust {
-    /// It must: anything else stops it.
+    /// The rows must match, and any difference halts the follower.
     Same,
-    /// It may hold something else, and has rules for that.
+    /// The rows may differ, and conflict rules resolve any difference.
     Rules,
 }
 
-/// Does to the rows of a follower what events say. Returns where its rows were not the leader's.
+/// Applies events to a follower's rows, and returns the conflicts that it encountered.
 pub(super) fn apply(
     transaction: &mut Transaction<'_>,
     events: &[Event],
@@ -138,7 +143,7 @@ pub(super) fn apply(
             Some(Old::Row(row)) => Some(row),
             _ => None,
         };
-        // A follower that users write to may have other columns by now.
+        // If users write to the follower directly, its table may now have different columns.
         if [old_row, new]
             .into_iter()
             .flatten()
@@ -189,7 +194,7 @@ pub(super) fn apply(
     Ok(clashes)
 }
 
-/// Whether the row that is held gives way to the leader's.
+/// Returns whether the leader's row should replace the follower's.
 fn gives_way(conflict: &Conflict, schema: &Schema, held: &Row, theirs: Option<&Row>) -> bool {
     match conflict {
         Conflict::Source => true,
@@ -201,7 +206,7 @@ fn gives_way(conflict: &Conflict, schema: &Schema, held: &Row, theirs: Option<&R
     }
 }
 
-/// The row that an event means.
+/// Finds the row that an event refers to.
 fn find(
     transaction: &mut Transaction<'_>,
     schema: &Schema,
@@ -210,7 +215,7 @@ fn find(
     match (old, schema.key()) {
         (Old::Key(key), Some(column)) => transaction.find(schema, column, key),
         (Old::Row(row), Some(column)) => transaction.find(schema, column, &row[column]),
-        // Rows that are alike are as good as one another.
+        // Identical rows are interchangeable, so any match will do.
         (Old::Row(row), None) => {
             let rows = transaction.rows(schema)?;
             Ok(rows.into_iter().find(|(_, held)| held == row))
@@ -219,7 +224,7 @@ fn find(
     }
 }
 
-/// The row with the key of a new one.
+/// Finds the row that has the same primary key as `new`.
 fn find_alike(
     transaction: &mut Transaction<'_>,
     schema: &Schema,

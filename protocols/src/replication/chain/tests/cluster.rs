@@ -1,4 +1,4 @@
-//! A chain under the hand-driven host, with links that are cut and nodes that are paused.
+//! A chain running in the manual test harness, with support for cutting links and pausing nodes.
 
 use std::collections::BTreeSet;
 use std::ops::ControlFlow;
@@ -13,19 +13,21 @@ use crate::replication::harness::{Event, Harness, HostedNode};
 use crate::replication::log::{Entry, LogIndex};
 use crate::storage::{Change, EngineKind};
 
-/// Replicas n0, n1 …, then the master, then clients.
+/// A test cluster whose nodes are the replicas (n0, n1, …), followed by the master and then the
+/// clients.
 #[derive(Clone)]
 pub(super) struct Cluster {
     pub(super) host: Harness<Node>,
     replica_count: u32,
-    /// Pairs of nodes that can't reach each other: what is on its way between them is lost.
+    /// Pairs of nodes that cannot reach each other. Messages between them are dropped.
     pub(super) cut: BTreeSet<(NodeId, NodeId)>,
-    /// Nodes that do nothing, and don't know it: what is sent to them waits.
+    /// Nodes that are paused without being aware of it. Messages to them are held until they
+    /// resume.
     pub(super) paused: BTreeSet<NodeId>,
 }
 
 impl Cluster {
-    /// All of it, booted, with its first chain.
+    /// Creates a cluster, boots all its nodes and forms the initial chain.
     pub(super) fn new(
         settings: &Settings,
         engine: EngineKind,
@@ -81,7 +83,7 @@ impl Cluster {
         self.ask(client, Operation::Get { key }, at)
     }
 
-    /// How a request ended, if it has.
+    /// Returns the outcome of a request, or `None` if it has not completed.
     pub(super) fn outcome(&self, request: RequestId) -> Option<Outcome<Reply>> {
         self.host.events.iter().find_map(|event| match event {
             Event::Replied { id, outcome, .. } if *id == request => Some(outcome.clone()),
@@ -89,7 +91,7 @@ impl Cluster {
         })
     }
 
-    /// The value that a read has returned.
+    /// Returns the value that a read returned.
     pub(super) fn value(&self, request: RequestId) -> Option<String> {
         match self.outcome(request) {
             Some(Outcome::Ok(reply)) => {
@@ -100,7 +102,7 @@ impl Cluster {
         }
     }
 
-    /// Cuts two nodes off from each other, or mends that.
+    /// Cuts or restores the link between two nodes.
     pub(super) fn set_cut(&mut self, one: NodeId, other: NodeId, is_cut: bool) {
         for pair in [(one, other), (other, one)] {
             match is_cut {
@@ -114,7 +116,7 @@ impl Cluster {
         self.host.is_up(id) && !self.paused.contains(&id)
     }
 
-    /// Lets the oldest thing happen that can; `false` where nothing is left but timers.
+    /// Processes the oldest event that can run. Returns `false` if only timers remain.
     fn next(&mut self) -> bool {
         let cut = &self.cut;
         self.host
@@ -131,7 +133,7 @@ impl Cluster {
         waiting.is_some_and(|id| self.host.complete_sync(id))
     }
 
-    /// Lets everything happen but timers.
+    /// Processes events until only timers remain.
     pub(super) fn rest(&mut self) {
         for _ in 0..100_000 {
             if !self.next() {
@@ -141,7 +143,7 @@ impl Cluster {
         panic!("it never comes to rest");
     }
 
-    /// Fires the timer that is due first, of all nodes that are awake, if it is due by then.
+    /// Fires the earliest timer of any running node, provided that it is due no later than `by`.
     pub(super) fn next_timer(&mut self, by: Instant) -> bool {
         let host = &self.host;
         let due = |id: NodeId| Some((host.node(id).timers.keys().next()?.due, id));
@@ -153,7 +155,7 @@ impl Cluster {
         }
     }
 
-    /// Lets so much time pass, with everything that happens in it.
+    /// Advances time by `span`, processing all events in that period.
     pub(super) fn pass(&mut self, span: Span) {
         let until = self.host.now + span;
         self.rest();
@@ -173,14 +175,14 @@ impl Cluster {
         Some(process.status().role)
     }
 
-    /// A copy of a node, for reading its disk: reading kills nobody.
+    /// Returns a copy of a node whose disk can be read without triggering an injected crash.
     fn readable(&self, id: NodeId) -> HostedNode<Node> {
         let mut node = self.host.node(id).clone();
         node.disk.disarm_crash();
         node
     }
 
-    /// What a replica that is up has in its log file, durable or not.
+    /// Returns the entries in a running replica's log file, whether or not they are durable.
     pub(super) fn log(&self, id: NodeId) -> Vec<Entry> {
         let mut node = self.readable(id);
         let Some(Node::Replica(replica)) = &mut node.process else {
@@ -196,21 +198,21 @@ impl Cluster {
         entries
     }
 
-    /// What a replica that is up holds.
+    /// Returns the key-value contents of a running replica.
     pub(super) fn contents(&self, id: NodeId) -> Vec<(Bytes, Bytes)> {
         let mut node = self.readable(id);
         let process = node.process.as_mut().expect("it is up");
         process.contents(&mut node.disk).expect("it is a replica")
     }
 
-    /// No disk kills its node any more.
+    /// Cancels the injected crashes on all disks.
     pub(super) fn disarm(&mut self) {
         for id in self.host.ids() {
             self.host.node_mut(id).disk.disarm_crash();
         }
     }
 
-    /// Crashes a node, and empties its disk.
+    /// Crashes a node and wipes its disk.
     pub(super) fn replace(&mut self, id: NodeId) {
         self.host.crash(id);
         let now = self.host.now;
@@ -223,7 +225,7 @@ impl Cluster {
         self.host.now = disk.now();
     }
 
-    /// Whether all replicas are in the same chain, and at rest.
+    /// Returns whether all replicas are members of the same chain and are idle.
     pub(super) fn is_whole(&self) -> bool {
         let is_in = |id: NodeId| {
             let role = self.role(id);
@@ -249,7 +251,8 @@ impl Cluster {
             && self.replicas().all(|id| at_rest(id) == head)
     }
 
-    /// Mends and boots everything, and lets time pass until all replicas are in the chain and at rest.
+    /// Heals all faults, boots all nodes, and advances time until every replica is in the chain and
+    /// idle.
     pub(super) fn settle(&mut self) {
         self.cut.clear();
         self.paused.clear();
@@ -259,7 +262,7 @@ impl Cluster {
                 self.host.boot(id);
             }
         }
-        // Clients give up first, so that nothing is begun after the look.
+        // Let the clients time out first, so that no request starts after the check below.
         self.pass(Span::from_millis(1_100));
         for _ in 0..100 {
             if self.is_whole() {
@@ -270,7 +273,7 @@ impl Cluster {
     }
 }
 
-/// One line on a message, for scripts.
+/// Returns a one-line description of a message, for the output of golden scripts.
 pub(super) fn described(message: &Message) -> String {
     let text = |bytes: &[u8]| bytes.escape_ascii().to_string();
     match message {

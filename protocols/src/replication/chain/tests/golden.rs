@@ -1,23 +1,26 @@
-//! Golden scripts: commands, `---`, and what came of them.
+//! Golden scripts, in which commands are followed by `---` and their expected output.
 //!
-//! To write the answers anew: `UPDATE_GOLDEN=1 cargo test -p seedbed-protocols chain::tests::golden`, then read the difference.
+//! To regenerate the expected output, run `UPDATE_GOLDEN=1 cargo test -p seedbed-protocols
+//! chain::tests::golden`, then review the diff.
 //!
-//! Nodes are n0, n1, n2 (a chain, unless `# replicas COUNT` says otherwise), the master, and two clients.
+//! The nodes are a chain of n0, n1 and n2 (unless `# replicas COUNT` changes the number), the
+//! master, and two clients.
 //!
 //! ```text
 //! put CLIENT KEY VALUE      del CLIENT KEY      get CLIENT KEY [at=NODE]
-//! deliver FROM TO           the oldest message from one node to another
-//! drop FROM TO              it is lost
-//! sync NODE                 completes the oldest sync of a node, and tells it
-//! rest                      delivers and completes everything; no timer fires
-//! pass MILLIS               lets time pass, with everything that happens in it; of that only notes and answers are told
-//! cut NODE NODE | mend      links
-//! pause NODE | resume       nodes that do nothing, and don't know it
-//! crash NODE | boot NODE | replace NODE     the last empties the disk, too
-//! state                     where the replicas stand, and what they hold
+//! deliver FROM TO           delivers the oldest message from one node to another
+//! drop FROM TO              drops that message instead
+//! sync NODE                 completes a node's oldest sync and notifies the node
+//! rest                      delivers all messages and completes all syncs; no timer fires
+//! pass MILLIS               advances time and processes all events; prints only notes and responses
+//! cut NODE NODE | mend      cuts a link, or restores the links
+//! pause NODE | resume       pauses a node without its knowledge, or resumes the paused nodes
+//! crash NODE | boot NODE | replace NODE     replace also wipes the disk
+//! state                     prints each replica's status and contents
 //! ```
 //!
-//! Settings may stand in the first lines: `# replicas COUNT`, `# reads anywhere`, `# reads relaxed VERSIONS`.
+//! A script may begin with settings: `# replicas COUNT`, `# reads anywhere` or
+//! `# reads relaxed VERSIONS`.
 
 use std::fmt::Write as _;
 
@@ -34,7 +37,7 @@ use crate::storage::EngineKind;
 
 struct Runner {
     cluster: Cluster,
-    /// For messages: which file, and which line of it.
+    /// The current file and line, for error messages.
     place: String,
 }
 
@@ -60,7 +63,7 @@ impl Runner {
         }
     }
 
-    /// Runs one line and says what came of it.
+    /// Runs one script line and returns its output.
     fn run(&mut self, line: &str) -> String {
         let mut words = line.split_whitespace();
         let command = words.next().expect("a command");
@@ -120,7 +123,7 @@ impl Runner {
         found.unwrap_or_else(|| panic!("{}: nothing is on its way", self.place))
     }
 
-    /// What nodes said since the last command.
+    /// Formats the events that the nodes have produced since the last command.
     fn said(&mut self, is_told: impl Fn(&Event<Node>) -> bool) -> String {
         let events = std::mem::take(&mut self.cluster.host.events);
         let told = events.iter().filter(|event| is_told(event));

@@ -1,4 +1,4 @@
-//! Scripts, properties and planted bugs.
+//! Tests of chain replication, using golden scripts, properties and planted bugs.
 
 mod cluster;
 mod golden;

@@ -1,5 +1,6 @@
-//! What one bug does in a story of its own, and what happens without it. (The [properties](super::properties) catch most bugs by
-//! chance; these need more of a coincidence than chance brings about in a moment, or are worth telling.)
+//! Scripted tests that show the behaviour with and without a specific planted bug. The
+//! [properties](super::properties) catch most bugs by random search. The bugs here either need a
+//! coincidence that a short search is unlikely to find, or are instructive.
 
 use seedbed_sim::{CrashPolicy, NodeId, Span};
 
@@ -25,7 +26,8 @@ fn millis(millis: u64) -> Span {
     Span::from_millis(millis)
 }
 
-/// Whether a client reads something old at a tail that was cut off from the chain and the master so long ago.
+/// Returns whether a client reads a stale value from a tail that has been cut off from the chain
+/// and the master for the duration `alone`.
 fn is_stale_at_a_lone_tail(planted: Planted, alone: Span) -> bool {
     let mut cluster = cluster(3, Reads::Tail, planted);
     let (writer, reader) = (cluster.client(0), cluster.client(1));
@@ -38,7 +40,7 @@ fn is_stale_at_a_lone_tail(planted: Planted, alone: Span) -> bool {
     let write = cluster.put(writer, "k", "new");
     cluster.pass(millis(20));
     let is_acknowledged = cluster.outcome(write).is_some();
-    // This client has not heard of another tail.
+    // This client has not learned of the new tail.
     let read = cluster.get(reader, "k", Some(TAIL));
     cluster.pass(millis(10));
     is_acknowledged && cluster.value(read).as_deref() == Some("old")
@@ -53,7 +55,7 @@ fn a_tail_that_was_taken_out_and_does_not_know_it_answers_no_reads() {
     assert!(is_stale_at_a_lone_tail(Planted::TakeOutTooSoon, soon));
 }
 
-/// Whether a write is acknowledged that is not on the tail's disk, and not to be read there.
+/// Returns whether a write is acknowledged before it is durable and readable at the tail.
 fn is_acknowledged_too_soon(planted: Planted) -> bool {
     let mut cluster = cluster(3, Reads::Tail, planted);
     let (writer, reader) = (cluster.client(0), cluster.client(1));
@@ -81,14 +83,15 @@ fn a_tail_acknowledges_what_is_on_its_disk_and_no_more() {
     assert!(is_acknowledged_too_soon(Planted::AcknowledgeBeforeDurable));
 }
 
-/// What is read at a new tail that has not heard what the one before it had acknowledged.
+/// Returns the value read from a new tail that has not learned which writes the previous tail
+/// acknowledged.
 fn read_at_a_new_tail(planted: Planted) -> Option<String> {
     let mut cluster = cluster(3, Reads::Tail, planted);
     let (writer, reader) = (cluster.client(0), cluster.client(1));
     let write = cluster.put(writer, "k", "v");
     while cluster.outcome(write).is_none() {
         let host = &mut cluster.host;
-        // The client hears of it, and the others don't.
+        // The client receives the acknowledgement, but the other replicas do not.
         host.in_flight
             .retain(|it| !matches!(it.message, Message::Acknowledged { .. }));
         if host.in_flight.is_empty() {
@@ -101,7 +104,8 @@ fn read_at_a_new_tail(planted: Planted) -> Option<String> {
     cluster.host.in_flight.clear();
     cluster.host.crash(TAIL);
     cluster.set_cut(HEAD, SECOND, true);
-    // Until the old tail is taken out, and not so long that the others are.
+    // Wait just long enough for the master to remove the old tail without removing the other
+    // replicas.
     cluster.pass(millis(700));
     assert_eq!(cluster.role(SECOND), Some(Role::Tail));
     let read = cluster.get(reader, "k", None);
@@ -120,17 +124,18 @@ fn a_new_tail_answers_no_reads_before_it_has_settled() {
     assert_eq!(read.as_deref(), Some(""), "it was acknowledged");
 }
 
-/// Whether an acknowledged write is gone when a newcomer, which was added and has heard nothing yet, is the only one left.
+/// Returns whether an acknowledged write is lost when the only surviving replica is one that was
+/// just added and has received nothing yet.
 fn a_newcomer_is_left_alone(planted: Planted) -> bool {
     let mut cluster = cluster(2, Reads::Tail, planted);
     let (writer, master) = (cluster.client(0), cluster.master());
-    // The second one is taken out, and comes back.
+    // The second replica is removed from the chain and then rejoins.
     cluster.host.crash(SECOND);
     cluster.pass(millis(700));
     assert_eq!(cluster.role(HEAD), Some(Role::Head));
     cluster.host.boot(SECOND);
     while cluster.role(SECOND) != Some(Role::Tail) {
-        // The first one does not hear that it is the tail no more, and goes on alone.
+        // The first replica never learns that it is no longer the tail, and continues alone.
         let is_secret = |message: &Message| matches!(message, Message::Chain { chain, .. } if chain.members.len() == 2);
         let host = &mut cluster.host;
         host.in_flight
@@ -160,7 +165,8 @@ fn a_newcomer_that_has_not_settled_is_never_the_only_one_left() {
     assert!(a_newcomer_is_left_alone(Planted::TrustNewcomers));
 }
 
-/// What is read in the middle of a chain while a write is acknowledged at its tail, and not known to be in the middle.
+/// Returns the value read from the middle replica after the tail has acknowledged a write, but
+/// before the acknowledgement reaches the middle replica.
 fn read_in_the_middle(planted: Planted) -> Option<String> {
     let mut cluster = cluster(3, Reads::Anywhere, planted);
     let (writer, reader) = (cluster.client(0), cluster.client(1));

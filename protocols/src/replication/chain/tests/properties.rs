@@ -1,5 +1,6 @@
-//! What holds whatever happens: random requests, deliveries in any order, losses, repetitions, crashes, also in the middle of a
-//! handler and with any legal state of the disk after them, cuts, pauses, and a replica that comes back with an empty disk.
+//! Properties that must hold under random requests and faults. Messages are reordered, lost and
+//! duplicated, links are cut, and nodes are paused. Nodes can crash, even in the middle of a
+//! handler, leaving any legal disk state. A replica can also restart with an empty disk.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,10 +17,11 @@ use crate::replication::harness::{Event, added_up, is_broken};
 use crate::replication::log::{Entry, Epoch, Origin};
 use crate::storage::EngineKind;
 
-/// The master's patience.
+/// The master's failure detection timeout.
 const TIMEOUT: Span = Span::from_millis(200);
 
-/// What happens next. Numbers choose among what there is, modulo how much that is.
+/// One step of a random run. Each number is taken modulo the number of available options to select
+/// one of them.
 #[derive(Clone, Debug)]
 enum Step {
     Put {
@@ -35,7 +37,7 @@ enum Step {
     Drop(u8),
     Sync(u8),
     Timer(u8),
-    /// So many milliseconds pass, with everything that happens in them.
+    /// Advances time by this many milliseconds, processing all events in that period.
     Pass(u8),
     Rest,
     Crash(u8),
@@ -99,7 +101,7 @@ fn setup() -> impl Strategy<Value = Setup> {
 struct Run {
     cluster: Cluster,
     acts: Vec<Act>,
-    /// What was told of each epoch.
+    /// The chain that was announced for each epoch.
     chains: BTreeMap<Epoch, Arc<Chain>>,
     /// The longest log that any replica has applied.
     applied: Vec<Entry>,
@@ -186,8 +188,9 @@ impl Run {
         }
     }
 
-    /// Empties the disk of a replica, if the others have everything, and nothing else goes wrong until the master has taken it
-    /// out: of a chain of replicas whose disks are lost, or who are silent, at the same time nobody may be left who has the data.
+    /// Wipes a replica's disk, provided that the other replicas have all the data. No other fault
+    /// occurs until the master has removed the replica, because every copy of the data could be
+    /// lost if several replicas lost their disks or stopped responding at once.
     fn replace(&mut self, draw: u8) {
         let cluster = &mut self.cluster;
         let count = cluster.replicas().count() as u32;
@@ -196,7 +199,8 @@ impl Run {
         if count == 1 || !is_calm {
             return;
         }
-        // Who was taken out knows it by then.
+        // After the timeout, any replica that was removed from the chain knows that it has been
+        // removed.
         cluster.disarm();
         cluster.pass(TIMEOUT);
         if cluster.is_whole() {
@@ -231,7 +235,7 @@ impl Run {
         });
     }
 
-    /// What must be true at every moment.
+    /// Checks the invariants that must hold after every step.
     fn check(&mut self) -> Result<(), TestCaseError> {
         for (at, event) in self.cluster.host.events.iter().enumerate().skip(self.seen) {
             match event {
@@ -279,7 +283,7 @@ impl Run {
         Ok(())
     }
 
-    /// What must be true in the end, when everything is mended.
+    /// Checks the properties that must hold at the end, once all faults are healed.
     fn check_end(&mut self) -> Result<(), TestCaseError> {
         self.cluster.settle();
         self.check()?;
@@ -294,7 +298,7 @@ impl Run {
         }
         let once = seen.values().all(|count| *count == 1);
         prop_assert!(once, "a call has had several effects: {seen:?}");
-        // That every acknowledged write has a place in the log is part of it.
+        // This also checks that every acknowledged write is in the log.
         let wrong = wrong(&self.acts, &log);
         prop_assert!(wrong.is_none(), "{}", wrong.unwrap_or_default());
         Ok(())
@@ -333,7 +337,7 @@ proptest! {
     }
 }
 
-/// The properties have teeth: with each bug, some run of a few thousand breaks one.
+/// Checks that the properties detect each planted bug within a few thousand runs.
 #[test]
 fn planted_bugs_of_chains_break_the_properties() {
     let mut missed = Vec::new();

@@ -1,8 +1,10 @@
-//! Whether reads and writes of single keys are linearizable, where the order of all writes is known: it is the log's.
+//! Checks that single-key reads and writes are linearizable, using the log as the known order of
+//! all writes.
 //!
-//! Each operation has a *version*: a write its own place in the log, a read the place of the write whose value it returned. The
-//! order of versions is the only one that can do. So it remains to look whether it goes together with real time: nothing may
-//! have an older version than what had ended before it began.
+//! Each operation has a *version*. A write's version is its position in the log, and a read's
+//! version is that of the write whose value it returned. Version order is the only possible
+//! linearization, so it is enough to check it against real time. No operation may have an older
+//! version than an operation that completed before it began.
 
 use std::collections::BTreeMap;
 
@@ -17,14 +19,16 @@ use crate::storage::Change;
 pub(super) struct Act {
     pub(super) id: RequestId,
     pub(super) key: Bytes,
-    /// What was written; values are unique.
+    /// The value written, if the operation is a write. Values are unique.
     pub(super) writes: Option<Bytes>,
     pub(super) begun: usize,
-    /// When it ended well, and what a read returned.
+    /// The completion time and, for a read, the value returned. This is `None` unless the operation
+    /// succeeded.
     pub(super) ended: Option<(usize, Option<Bytes>)>,
 }
 
-/// What is wrong with them, by the log in the end.
+/// Checks the operations against the final log, and describes a linearizability violation if there
+/// is one.
 pub(super) fn wrong(acts: &[Act], log: &[Entry]) -> Option<String> {
     let mut versions: BTreeMap<&[u8], u64> = BTreeMap::new();
     for entry in log {
@@ -34,7 +38,7 @@ pub(super) fn wrong(acts: &[Act], log: &[Entry]) -> Option<String> {
             return Some(format!("{value:?} was written twice"));
         }
     }
-    // What has ended, with its version.
+    // Collect the completed operations with their versions.
     let mut ended: Vec<(&Act, usize, u64)> = Vec::new();
     for act in acts {
         let Some((at, read)) = &act.ended else {
@@ -52,7 +56,8 @@ pub(super) fn wrong(acts: &[Act], log: &[Entry]) -> Option<String> {
     for (act, at, version) in &ended {
         let of_key = ended.iter().filter(|(other, ..)| other.key == act.key);
         for (before, before_at, before_version) in of_key {
-            // A write has a version of its own, which nobody can have read before it began.
+            // A write creates a new version, which no operation can have read before the write
+            // began.
             let is_past = match act.writes {
                 Some(_) => before_version >= version,
                 None => before_version > version,

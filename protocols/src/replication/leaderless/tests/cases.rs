@@ -1,4 +1,4 @@
-//! Single cases, each with the one thing that it is about.
+//! Tests of specific cases, each of which checks one behaviour.
 
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, Reason, Span};
 
@@ -14,7 +14,7 @@ pub(super) fn cluster(settings: Settings) -> Cluster {
     Cluster::new(settings, EngineKind::Log, crash)
 }
 
-/// Three replicas of every key that do nothing by themselves.
+/// Returns settings for three replicas of every key, with anti-entropy and read repair disabled.
 pub(super) fn quiet() -> Settings {
     Settings {
         anti_entropy_every: None,
@@ -32,7 +32,7 @@ pub(super) fn held(cluster: &Cluster, node: u32, key: &str) -> Vec<String> {
     texts(cluster.contents(NodeId(node)).get(&key[..]))
 }
 
-/// Writes while one replica gets nothing.
+/// Performs a write while all messages to the replica `missed` are dropped.
 pub(super) fn write_without(cluster: &mut Cluster, missed: NodeId, operation: Operation) {
     let coordinator = NodeId((missed.0 + 1) % 3);
     let client = cluster.client(0);
@@ -91,7 +91,8 @@ fn a_client_that_does_not_read_replaces_no_value_that_it_has_not_seen() {
     }
 }
 
-/// Random runs found it: one value was left after a delete, and its client was told a context as if it had read that.
+/// Regression test for a bug found by random runs. One value survived a delete, and the deleting
+/// client received a context implying that it had read that value.
 #[test]
 fn a_client_that_deletes_one_value_replaces_no_other_with_its_next_write() {
     let mut cluster = cluster(quiet());
@@ -128,11 +129,13 @@ fn read_repair_writes_the_newest_record_to_stale_replicas() {
 #[test]
 fn a_hint_is_handed_over_once_its_replica_is_back_also_after_a_restart_of_its_holder() {
     assert_eq!(handed_over(Planted::Nothing), ["new"]);
-    // Holders that restart still have it on their disks; so the bug shows where nobody does.
+    // Nodes that restart still find the hint on their disks, so the bug appears only when no node
+    // restarts.
     assert!(handed_over(Planted::DropHintsWhenSent).is_empty());
 }
 
-/// What a replica has that was down while a key was written, and for which a hint was kept.
+/// Writes a key while one replica is down, so that a hint is stored. Returns the values that the
+/// replica ends up with.
 fn handed_over(planted: Planted) -> Vec<String> {
     let mut cluster = cluster(Settings {
         hints: Hints::Strict,
@@ -147,7 +150,8 @@ fn handed_over(planted: Planted) -> Vec<String> {
         .filter(|it| matches!(it, Note::Hinted { .. }));
     assert_eq!(hints.count(), 1);
     for holder in [NodeId(0), NodeId(1)] {
-        // What a client was told of has long been durable. The hint is, once its engine has synced.
+        // The acknowledged write is already durable, but the hint becomes durable only when the
+        // engine syncs.
         cluster.pass(Span::from_secs(2));
         if planted == Planted::Nothing {
             cluster.host.crash(holder);
@@ -182,8 +186,9 @@ fn anti_entropy_sends_only_the_records_that_differ() {
 
 #[test]
 fn a_key_that_is_written_again_after_its_tombstone_has_gone_keeps_the_new_value() {
-    // Replica 1 removes its tombstone first, because the others are down when the time comes. If it counted the next write of the
-    // key from 1 again, the others would take it for one that they know.
+    // Replica 1 removes its tombstone first, because the others are down when the grace period
+    // ends. If it restarted the key's counter at 1, the others would mistake the next write for one
+    // that they had already seen.
     let lost = |planted| {
         let mut cluster = cluster(Settings {
             tombstone_grace: Some(Span::from_secs(1)),
@@ -284,7 +289,7 @@ fn sets_keep_an_element_that_is_added_and_removed_at_the_same_time() {
     cluster.answer(remove(), none());
     assert!(held(&cluster, 0, "cart").is_empty());
     cluster.answer(add(), none());
-    // Both coordinators have the element. Neither knows of the other's update.
+    // Both coordinators have the element, and neither knows of the other's update.
     let client = cluster.client(0);
     let at = |operation, node| Request::new(operation, Some(NodeId(node)));
     cluster.host.request(client, at(add(), 0));

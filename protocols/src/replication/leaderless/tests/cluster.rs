@@ -1,4 +1,4 @@
-//! A leaderless cluster under the hand-driven host.
+//! A leaderless cluster on the manually driven host.
 
 use std::ops::{Deref, DerefMut};
 
@@ -40,7 +40,7 @@ impl Cluster {
         }
     }
 
-    /// A client that has read `context` asks for this.
+    /// Submits an operation from a client that has read `context`.
     pub(super) fn ask(
         &mut self,
         client: u32,
@@ -55,7 +55,7 @@ impl Cluster {
         self.host.request(client, request)
     }
 
-    /// Asks, and waits for the answer.
+    /// Submits an operation and waits for the reply.
     pub(super) fn answer(&mut self, operation: Operation, context: CausalContext) -> Reply {
         let id = self.ask(0, operation, context);
         self.host.drain();
@@ -65,7 +65,7 @@ impl Cluster {
         }
     }
 
-    /// The replicas of a key.
+    /// Returns the replicas of `key`.
     pub(super) fn replicas_of(&self, key: &str) -> Vec<NodeId> {
         self.settings.clusters().replicas_of(key.as_bytes())
     }

@@ -1,4 +1,4 @@
-//! Stories of sites that are clusters of their own.
+//! Tests in which each site is a separate cluster.
 
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, Span};
 
@@ -7,7 +7,7 @@ use super::cluster::{Cluster, get, put, texts};
 use crate::kv::{CausalContext, Content, Request};
 use crate::storage::EngineKind;
 
-/// Two clusters of three replicas. Clients are in the first one.
+/// Creates two clusters of three replicas each. The clients are in the first cluster.
 fn cluster(adapt: impl FnOnce(&mut Settings)) -> Cluster {
     let mut settings = Settings {
         sites: vec![0, 0, 0, 1, 1, 1],
@@ -35,7 +35,8 @@ fn forwards(cluster: &Cluster) -> usize {
 fn a_write_waits_for_its_own_cluster_and_reaches_the_other_one_once() {
     let mut cluster = cluster(|settings| settings.anti_entropy_every = None);
     let id = cluster.ask(0, put("x", "v"), CausalContext::default());
-    // The other cluster hears nothing, and yet every replica that counts has answered.
+    // The write succeeds although the other cluster receives nothing, because only local replicas
+    // count towards the quorum.
     cluster.host.drain_but(|it| is_far(it.to));
     assert!(matches!(cluster.outcome(id), Some(Outcome::Ok(_))));
     assert_eq!(held(&cluster, NodeId(3)), Vec::<String>::new());
@@ -65,7 +66,8 @@ fn what_a_crash_makes_a_cluster_forget_to_send_comes_with_the_hash_trees() {
     }
 }
 
-/// The other cluster has taken three steps of its ring, of which this one has none. A client that asks there once learns no step from it.
+/// The remote cluster's ring has advanced three steps, while the local ring has not changed. A
+/// client that sends one request to the remote cluster must not adopt that cluster's epoch.
 #[test]
 fn members_join_in_one_cluster_without_the_other() {
     let mut cluster = cluster(|settings| {

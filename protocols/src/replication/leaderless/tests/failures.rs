@@ -1,4 +1,4 @@
-//! Stories of replicas that are down, and of what is kept for them.
+//! Tests of replicas that are down and of the hints stored for them.
 
 use seedbed_sim::{NodeId, Outcome, Reason, Span};
 
@@ -14,7 +14,7 @@ fn with_gossip() -> Settings {
     }
 }
 
-/// Long enough for detectors to know how often heartbeats come.
+/// A period long enough for failure detectors to learn the heartbeat interval.
 const LONG: Span = Span::from_secs(20);
 
 #[test]
@@ -39,7 +39,7 @@ fn replicas_hear_who_is_down_and_who_is_back() {
     assert_eq!(back.count(), 2);
 }
 
-/// Without gossip it takes a timeout, and then nobody knows whether the write has happened.
+/// Without gossip, the write times out instead and its outcome is unknown.
 #[test]
 fn where_too_few_replicas_are_up_a_write_fails_at_once_and_has_no_effect() {
     for (settings, outcome, effect) in [
@@ -80,7 +80,8 @@ fn another_node_stands_in_at_once_for_a_replica_that_is_known_to_be_down() {
     assert!(!hinted_at_once(None));
 }
 
-/// So many keys are written while a replica is down; how many it has once it is back for a while.
+/// Writes several keys while a replica is down, restarts the replica and waits for the duration
+/// `passes`. Returns how many of the keys the replica then has.
 fn handed_over(settings: Settings, passes: Span) -> usize {
     let mut cluster = cluster(Settings {
         hints: Hints::Strict,
@@ -124,7 +125,8 @@ fn hints_have_a_window_a_number_and_a_pace() {
     assert_eq!(handed_over(slow(), minute), 10);
 }
 
-/// Two of three replicas have acknowledged a write. One of them gets its old records back, and a quorum without the other misses it.
+/// Two of three replicas have acknowledged a write. One of the two is then restored from an older
+/// backup, so a quorum that excludes the other one misses the write.
 #[test]
 fn a_replica_that_is_restored_from_a_backup_has_forgotten_what_it_acknowledged() {
     let restore = Restore {
@@ -148,7 +150,7 @@ fn a_replica_that_is_restored_from_a_backup_has_forgotten_what_it_acknowledged()
     assert_eq!(held(&cluster, 1, "x"), ["old"]);
     assert!(held(&cluster, 1, "y").is_empty());
     assert_eq!(held(&cluster, 0, "x"), ["new"]);
-    // It goes on as before, and others can repair it.
+    // The restored replica keeps working normally, and other replicas can repair it.
     cluster.answer(put("y", "newer"), none());
     assert_eq!(held(&cluster, 1, "y"), ["newer"]);
     let read = cluster.answer(get("y"), none());

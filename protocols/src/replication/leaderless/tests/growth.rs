@@ -1,4 +1,5 @@
-//! Large sets and lists: what is written grows with the changes, and a restart loses nothing.
+//! Tests that the number of bytes written for a large set or list is proportional to the size of
+//! the changes, and that a restart loses nothing.
 
 use bytes::Bytes;
 use seedbed_sim::{CrashPolicy, Disk, NodeId, Span};
@@ -13,7 +14,7 @@ fn element(number: usize) -> String {
     format!("{:0100}", number * 7_919 % 1_000)
 }
 
-/// Restarts all replicas, and checks that each holds these elements.
+/// Restarts all replicas, and checks that each holds the expected elements.
 fn assert_survives(cluster: &mut Cluster, expected: &[String]) {
     for replica in cluster.replicas() {
         cluster.host.crash(replica);
@@ -44,7 +45,7 @@ fn changing_a_large_set_writes_the_element_and_not_the_set() {
             assert_survives(&mut cluster, &expected);
         }
     }
-    // Writing the whole set each time would take about 20,000 bytes for each write.
+    // Rewriting the whole set each time would take about 20,000 bytes per write.
     let per_write = written_bytes(&cluster) / 200;
     assert!(per_write < 2_000, "{per_write} bytes for each write");
     assert_survives(&mut cluster, &expected);

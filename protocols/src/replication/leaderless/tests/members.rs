@@ -1,4 +1,4 @@
-//! Stories of replicas that join and leave.
+//! Tests of replicas that join and leave.
 
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, Span};
 
@@ -8,7 +8,8 @@ use crate::inspect::{Inspect, Rest};
 use crate::kv::{CausalContext, Content, Request};
 use crate::storage::EngineKind;
 
-/// A replica that joins, or the first one that leaves, after a second.
+/// Creates a cluster in which, after one second, either a new replica joins or the first replica
+/// leaves.
 fn cluster(joins: bool, planted: Planted) -> Cluster {
     let settings = Settings {
         changes: vec![Change {
@@ -70,7 +71,8 @@ fn the_replicas_of_each_key_have_it_after_a_join_and_after_a_removal() {
     }
 }
 
-/// A replica that has a key before and after a replica joins, one that gives it away, and the key.
+/// Finds a key that moves to the joining replica. Returns the key, the two replicas that keep it,
+/// and the replica that gives it up.
 fn moved_key(cluster: &Cluster) -> (String, [NodeId; 2], NodeId) {
     let joined = NodeId(3);
     let mut keys = keys().map(|key| (cluster.replicas_of(&key), key));
@@ -84,7 +86,8 @@ fn moved_key(cluster: &Cluster) -> (String, [NodeId; 2], NodeId) {
     (key, stay, gives)
 }
 
-/// What a read returns that this replica coordinates, while another gets no message.
+/// Returns the result of a read coordinated by `at` while all messages to `unreachable` are
+/// dropped.
 fn read(cluster: &mut Cluster, key: &str, at: NodeId, unreachable: NodeId) -> Vec<String> {
     let client = cluster.client(0);
     let id = cluster
@@ -97,7 +100,8 @@ fn read(cluster: &mut Cluster, key: &str, at: NodeId, unreachable: NodeId) -> Ve
     }
 }
 
-/// One of the old replicas has missed a write, and the new one can't copy its keys yet: they would be a quorum that knows nothing.
+/// One old replica has missed a write, and the new replica cannot copy its keys yet. A quorum of
+/// those two would miss the write.
 #[test]
 fn reads_go_to_a_new_replica_only_when_it_has_copied_its_keys() {
     for (planted, found) in [
@@ -121,7 +125,8 @@ fn reads_go_to_a_new_replica_only_when_it_has_copied_its_keys() {
     }
 }
 
-/// A replica hears nothing of a change, and coordinates a read by the old ring: its quorum would overlap with none of the new one.
+/// A replica misses a ring change and coordinates a read using the old ring. Its quorum would not
+/// overlap with a quorum of the new ring.
 #[test]
 fn a_coordinator_that_has_missed_a_change_learns_of_it_from_those_that_it_asks() {
     let cases = [
@@ -157,7 +162,7 @@ fn a_change_goes_on_when_its_leader_comes_back() {
     for key in keys() {
         cluster.answer(put(&key, &key), CausalContext::default());
     }
-    // It has begun, and nobody has told it anything.
+    // The replica has started its change but has received no messages.
     cluster.pass_but(Span::from_millis(1_050), |it| it.to == NodeId(3));
     assert_eq!(doing(&cluster), "copies its keys");
     cluster.host.crash(NodeId(3));

@@ -1,4 +1,4 @@
-//! Laws of records, single cases, and properties of whole clusters.
+//! Tests of the laws that records obey, specific scenarios, and cluster-wide properties.
 
 mod cases;
 mod cluster;

@@ -1,8 +1,9 @@
-//! What holds whatever happens: random requests, messages that are lost, repeated or overtaken, crashes, also in the middle of a
-//! handler, and with any legal state of the disk after them.
+//! Properties that must hold under random requests, crashes, and lost, duplicated or reordered
+//! messages. A crash can interrupt a handler and leave the disk in any legal state.
 //!
-//! A write that carries what its client has read replaces that, and nothing else: so values may disappear only when a write replaces them,
-//! and those that an acknowledged write replaces must. A delete replaces what its client has read by nothing.
+//! A write that carries its client's causal context replaces exactly the values that the client has
+//! read. A value may therefore disappear only if a write replaces it, and must disappear if that
+//! write is acknowledged. A delete removes the values that its client has read.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -18,19 +19,19 @@ use crate::replication::chances::{Chance, chance};
 use crate::replication::harness::{Event, is_broken};
 use crate::storage::EngineKind;
 
-/// What happens next.
+/// One step of a random run.
 #[derive(Clone, Debug)]
 enum Step {
     Put {
         client: u8,
         key: u8,
     },
-    /// With what the client has read or written last.
+    /// A write that carries the context of the client's last read or write.
     Update {
         client: u8,
         key: u8,
     },
-    /// Of what the client has read or written last.
+    /// A delete that carries the context of the client's last read or write.
     Delete {
         client: u8,
         key: u8,
@@ -63,21 +64,22 @@ struct Setup {
     hints: Hints,
     engine: EngineKind,
     crash: CrashPolicy,
-    /// Whether one replica joins, and another leaves.
+    /// Whether one replica joins and another leaves.
     changes: bool,
-    /// Whether reads ask only enough replicas, and all but one for a digest.
+    /// Two flags: whether a read contacts only the required number of replicas, and whether it asks
+    /// all but one replica for just a digest.
     lean_reads: [bool; 2],
-    /// Whether replicas tell each other who is up.
+    /// Whether replicas gossip about which nodes are up.
     gossip: bool,
-    /// Whether clients send requests again.
+    /// Whether clients retry requests.
     retries: bool,
-    /// Whether there is another cluster in another site, with as many replicas. Clients ask the first one.
+    /// Whether a second site has its own cluster of the same size. Clients use the first cluster.
     has_other_cluster: bool,
 }
 
 fn setup() -> impl Strategy<Value = Setup> {
     let repairs: Vec<ReadRepair> = ReadRepair::CATALOG.iter().map(|it| it.1).collect();
-    // A sloppy quorum does not promise that a read sees the last write.
+    // A sloppy quorum does not guarantee that a read sees the latest write.
     let hints = prop::sample::select(vec![Hints::Off, Hints::Strict]);
     let engine = prop::sample::select(vec![EngineKind::Log, EngineKind::Lsm, EngineKind::BTree]);
     let policies: Vec<CrashPolicy> = CrashPolicy::CATALOG.iter().map(|it| it.1).collect();
@@ -123,7 +125,7 @@ fn two_clusters() -> impl Strategy<Value = Setup> {
 enum Act {
     Put {
         value: Value,
-        /// What it replaces.
+        /// The values that the write replaces.
         replaced: Vec<String>,
     },
     Delete {
@@ -133,7 +135,7 @@ enum Act {
     Increment,
     Get {
         key: String,
-        /// The values that it must return, unless they are replaced.
+        /// The values that the read must return, unless they have been replaced.
         known: Vec<String>,
     },
 }
@@ -157,12 +159,13 @@ struct Run {
     cluster: Cluster,
     acts: BTreeMap<RequestId, (u8, Act)>,
     acknowledged: Vec<Value>,
-    /// Values that some write may have replaced, and those that an acknowledged one has.
+    /// The values that may have been replaced by a write. `surely_replaced` holds the values that
+    /// an acknowledged write has definitely replaced.
     replaced: BTreeSet<String>,
     surely_replaced: Vec<Value>,
-    /// Values that a read has returned which repairs before it answers.
+    /// The values returned by reads with blocking repair.
     shown: Vec<Value>,
-    /// What each client knows of each key, and the context that goes with it.
+    /// The causal context and the known values for each client and key.
     contexts: BTreeMap<(u8, String), (CausalContext, Vec<String>)>,
     retries: bool,
     counted: i64,
@@ -275,7 +278,8 @@ impl Run {
         }
     }
 
-    /// What must be true at every moment: a read returns every write that was acknowledged before it began.
+    /// Checks the invariant that a read returns every write that was acknowledged before the read
+    /// began.
     fn check(&mut self) -> Result<(), TestCaseError> {
         for event in &self.cluster.host.events[self.seen..] {
             let (id, reply) = match event {
@@ -299,7 +303,8 @@ impl Run {
                 Act::Put { value, replaced } => {
                     self.acknowledged.push(value.clone());
                     self.surely_replaced.extend(values(&value.key, replaced));
-                    // Without a context the client has not seen what is there besides.
+                    // A reply without a context means that the client has not seen the key's other
+                    // values.
                     let known = match reply.context.0.is_empty() {
                         true => Vec::new(),
                         false => vec![value.text.clone()],
@@ -327,7 +332,8 @@ impl Run {
         Ok(())
     }
 
-    /// What must be true in the end: the replicas of a key are equal, and nothing that was acknowledged is lost.
+    /// Checks that, once the cluster has settled, all replicas of each key agree and no
+    /// acknowledged write is lost.
     fn check_end(&mut self) -> Result<(), TestCaseError> {
         self.cluster.settle();
         self.check()?;
@@ -350,7 +356,7 @@ impl Run {
             let mut acknowledged = self.acknowledged.iter().filter(|it| it.key == key);
             let lost = acknowledged.find(is_lost);
             prop_assert!(lost.is_none(), "{lost:?} is lost: {found:?}");
-            // A write that was sent twice has two dots, of which its client knows one.
+            // A write that was sent twice has two dots, and its client knows only one of them.
             let mut replaced = self.surely_replaced.iter().filter(|it| it.key == key);
             let sibling = replaced.find(|it| !self.retries && found.contains(&it.text));
             prop_assert!(
@@ -421,7 +427,7 @@ proptest! {
     }
 }
 
-/// The properties have teeth: with each bug, some run of a few thousand breaks one.
+/// Checks that each planted bug violates a property within a few thousand runs.
 #[test]
 fn planted_bugs_of_leaderless_clusters_break_the_properties() {
     let mut missed = Vec::new();

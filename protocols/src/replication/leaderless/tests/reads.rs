@@ -1,4 +1,5 @@
-//! Stories of reads: whom they ask, what they are sent, and what they repair.
+//! Tests of which replicas a read contacts, what those replicas return, and which of them are
+//! repaired.
 
 use seedbed_sim::{NodeId, Outcome, Span};
 
@@ -10,7 +11,8 @@ use super::cases::{cluster, held, none, quiet, write_without};
 use super::cluster::{Cluster, delete, get, put, texts};
 use crate::kv::{Content, Level, Operation, Request};
 
-/// Clients coordinate, so that each read begins with replica 0.
+/// Returns settings in which clients coordinate their own requests, so that every read starts with
+/// replica 0.
 fn lean() -> Settings {
     Settings {
         reads_ask: ReadsAsk::Enough,
@@ -31,7 +33,8 @@ fn is_store(message: &Message) -> bool {
     matches!(message, Message::Store { .. })
 }
 
-/// What a read returns that this replica coordinates, while nothing reaches another; `None`: it gets no answer.
+/// Returns the result of a read coordinated by `at` while all messages to `unreachable` are
+/// dropped, or `None` if the read gets no response.
 fn read_without(cluster: &mut Cluster, at: u32, unreachable: u32) -> Option<Vec<String>> {
     let client = cluster.client(0);
     let request = Request::new(get("x"), Some(NodeId(at)));
@@ -97,7 +100,7 @@ fn a_replica_with_another_digest_sends_its_record() {
     assert_eq!(asked(&cluster), (2, 1));
 }
 
-/// Only the replicas that a read has asked are repaired.
+/// Checks that a read repairs only the replicas that it contacted.
 #[test]
 fn a_read_that_asks_enough_replicas_repairs_those_and_no_others() {
     for (reads_ask, repaired) in [(ReadsAsk::All, &["new"][..]), (ReadsAsk::Enough, &[])] {
@@ -121,7 +124,7 @@ fn a_slow_replica_makes_a_read_slow_unless_another_is_asked_in_time() {
             speculative_retry,
             ..lean()
         });
-        // Enough reads for a percentile.
+        // Perform enough reads to compute a percentile.
         for _ in 0..20 {
             cluster.answer(get("x"), none());
             cluster.host.wait(Span::from_millis(1));
@@ -139,7 +142,8 @@ fn a_slow_replica_makes_a_read_slow_unless_another_is_asked_in_time() {
     assert!(answers_within(Speculation::Percentile(990), short));
 }
 
-/// A write has reached one replica alone when its coordinator dies. A read finds it there, and the next one asks the two others.
+/// A write has reached only one replica when its coordinator crashes. One read finds the write
+/// there, and the next read contacts the other two replicas.
 #[test]
 fn what_a_repairing_read_has_returned_no_later_read_misses() {
     let found_later = |read_repair, planted| {
@@ -168,8 +172,9 @@ fn what_a_repairing_read_has_returned_no_later_read_misses() {
     assert!(found.is_empty(), "the test must be able to fail");
 }
 
-/// While a read stores what it has found on two replicas, the third one answers with a newer value that is nowhere else. Reads once returned
-/// that one, and the next read returned the older one again.
+/// While a read is writing its result back to two replicas, the third replica responds with a newer
+/// value that no other replica has. If the read returned that value, the next read could return the
+/// older value again.
 #[test]
 fn a_newer_value_that_comes_late_is_not_what_a_repairing_read_returns() {
     let mut cluster = cluster(Settings {
@@ -188,7 +193,7 @@ fn a_newer_value_that_comes_late_is_not_what_a_repairing_read_returns() {
         .into_iter()
         .partition(|it| it.to == NodeId(2));
     cluster.host.in_flight.append(&mut others);
-    // Two replicas answer, and are sent what the first of them lacks.
+    // Two replicas respond. The record that the first one is missing is then sent to them.
     while cluster
         .host
         .in_flight
@@ -215,7 +220,8 @@ fn a_newer_value_that_comes_late_is_not_what_a_repairing_read_returns() {
     assert_eq!(held(&cluster, 2, "x"), ["new"]);
 }
 
-/// Replicas once returned what they had written and not synced. Then a crash could take back what a client had seen.
+/// If a replica returned data that it had written but not synced, a crash could undo a value that a
+/// client had already seen.
 #[test]
 fn what_a_repairing_read_has_returned_no_crash_takes_back() {
     let mut cluster = cluster(Settings {
@@ -234,7 +240,7 @@ fn what_a_repairing_read_has_returned_no_crash_takes_back() {
     assert!(cluster.outcome(read).is_some());
 }
 
-/// The read is answered though no replica but one has what it returned.
+/// With the planted bug, the read returns even though only one replica has the returned value.
 #[test]
 fn a_repairing_read_waits_for_its_repair() {
     let is_answered = |planted| {
@@ -278,7 +284,8 @@ fn a_delete_reaches_a_replica_that_has_missed_it_and_nothing_comes_back() {
     };
     assert!(held_in_the_end(Planted::Nothing).iter().all(Vec::is_empty));
     assert_eq!(held_in_the_end(Planted::ForgetTombstones)[2], ["old"]);
-    // The replica that has missed the delete brings the value back to those that have forgotten it.
+    // The replica that missed the delete copies the deleted value back to the replicas that have
+    // removed the tombstone.
     assert_eq!(held_in_the_end(Planted::ReapAtOnce)[0], ["old"]);
 }
 
@@ -298,7 +305,7 @@ fn a_compare_and_set_takes_the_expected_value_and_no_other() {
     assert_eq!(held(&cluster, 1, "x"), ["third"]);
 }
 
-/// Both coordinators read before either writes. A quorum does not keep them apart.
+/// Both coordinators read before either writes. Quorums do not serialise the two operations.
 #[test]
 fn two_compare_and_sets_at_the_same_time_both_succeed() {
     let mut cluster = cluster(quiet());
@@ -353,7 +360,8 @@ fn a_coordinator_warns_with_each_write_of_a_key_that_has_too_many_siblings() {
     assert_eq!(warnings.collect::<Vec<u64>>(), [3, 4]);
 }
 
-/// Each restart gives a replica another name in contexts. Where they name only one, a write replaces less than its client has read.
+/// Each restart gives a replica a new actor identifier. If contexts are pruned to one actor, a
+/// write replaces fewer values than its client has read.
 #[test]
 fn pruned_contexts_make_false_siblings() {
     let siblings = |context_max| {
@@ -361,7 +369,7 @@ fn pruned_contexts_make_false_siblings() {
             context_max,
             ..quiet()
         });
-        // Two writes at the same time, by different replicas.
+        // Two different replicas coordinate concurrent writes.
         for (number, value) in [(0, "a"), (1, "b")] {
             let client = cluster.client(number);
             let request = Request::new(put("x", value), Some(NodeId(number)));

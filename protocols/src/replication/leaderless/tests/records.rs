@@ -1,4 +1,4 @@
-//! Laws of records.
+//! Tests of the laws that records obey.
 
 use bytes::Bytes;
 use proptest::prelude::*;
@@ -16,7 +16,7 @@ struct Change {
     at: u64,
     operation: Operation,
     has_read: bool,
-    /// Whose record it merges afterwards.
+    /// The replica whose record is merged in after the change.
     merges: usize,
 }
 
@@ -49,7 +49,7 @@ fn conflicts() -> impl Strategy<Value = Conflicts> {
     prop::sample::select(vec![Conflicts::Siblings, Conflicts::LastWriteWins])
 }
 
-/// The records of three replicas after these changes.
+/// Returns the records of three replicas after applying `changes`.
 fn replicas(changes: &[Change], conflicts: Conflicts) -> [Record; 3] {
     let mut records: [Record; 3] = Default::default();
     let settings = Settings {
@@ -58,7 +58,7 @@ fn replicas(changes: &[Change], conflicts: Conflicts) -> [Record; 3] {
     };
     for change in changes {
         let record = &mut records[change.replica];
-        // Where timestamps decide, clients send no context.
+        // Clients send no context when timestamps resolve conflicts.
         let context = match change.has_read && conflicts == Conflicts::Siblings {
             true => record.context(&settings),
             false => CausalContext::default(),

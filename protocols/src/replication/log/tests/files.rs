@@ -1,11 +1,12 @@
-//! Logs in several files, which begin anew at their end and are dropped at their front.
+//! Tests of logs that span several files, where new files are started at the end and old files are
+//! dropped from the front.
 
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, Disk, DiskConfig, DiskError, OpenMode, SimDisk};
 
 use super::*;
 
-/// Two or three entries fill a file.
+/// A file size that holds two or three entries.
 const SEGMENT_BYTES: u64 = 250;
 
 fn opened_in_files(disk: &mut SimDisk) -> ReplicatedLog {
@@ -15,7 +16,7 @@ fn opened_in_files(disk: &mut SimDisk) -> ReplicatedLog {
     log
 }
 
-/// A log with so many entries, all durable.
+/// Creates a log with `count` durable entries.
 fn filled(disk: &mut SimDisk, count: u64) -> ReplicatedLog {
     let mut log = opened_in_files(disk);
     log.append_all(disk, entries(1..=count)).unwrap();
@@ -23,7 +24,7 @@ fn filled(disk: &mut SimDisk, count: u64) -> ReplicatedLog {
     log
 }
 
-/// What the files hold.
+/// Returns all entries in the log's files.
 fn held(log: &mut ReplicatedLog, disk: &mut SimDisk) -> Vec<Entry> {
     let mut found = Vec::new();
     log.walk(disk, log.before().index.next(), |entry| {
@@ -79,7 +80,8 @@ fn a_follower_is_caught_up_from_what_is_left_if_it_parts_after_what_is_gone() {
     assert!(log.reaches_back_to(before));
     assert!(log.reaches_back_to(id(20, 4)));
     assert!(!log.reaches_back_to(id(before.index.0 - 1, before.epoch.0)));
-    // It is long, and of an epoch that was over before: it parts from this one where this one is gone.
+    // This log is long, but ends in an earlier epoch, so it diverges within the part that has been
+    // dropped.
     assert!(!log.reaches_back_to(id(20, before.epoch.0 - 1)));
     assert_eq!(log.id_of(before.index), before);
     assert_eq!(log.end_of(before.epoch).0, before.epoch);
@@ -94,14 +96,15 @@ fn a_log_of_one_file_goes_on_in_several() {
     let mut log = opened_in_files(&mut disk);
     log.append_all(&mut disk, entries(10..=12)).unwrap();
     sync(&mut log, &mut disk);
-    // Who is not told that there are several finds them all the same.
+    // A log that is opened without a segment size still finds all of the files.
     let mut log = opened(&mut disk);
     assert!(file_count(&mut disk) > 1);
     assert_eq!(all(&mut log, &mut disk), entries(1..=12).as_slice());
 }
 
-/// A crash tears the end of the last file only. The end of any other was promised, so damage there must not be passed over:
-/// what comes after it would be lost with it.
+/// Checks that a log is rejected if any file other than the last has a damaged tail. A crash can
+/// tear only the last file. The other files were already durable, and ignoring damage in them would
+/// also lose all later entries.
 #[test]
 fn a_bad_end_of_a_file_that_another_one_follows_is_refused() {
     let mut disk = disk();
@@ -138,7 +141,8 @@ fn a_log_may_begin_after_an_entry_that_it_never_had() {
     assert_eq!(held(&mut log, &mut disk), next);
 }
 
-/// Appends, cuts and drops until the disk kills it; what was durable by then, and what may have been dropped.
+/// Appends, truncates and drops entries until the disk crashes. Records the last durable entry in
+/// `durable`.
 fn live(disk: &mut SimDisk, durable: &mut u64) -> Result<(), EngineError> {
     let (mut log, _) = ReplicatedLog::open_in_files(disk, Some(SEGMENT_BYTES))?;
     log.set_framing(Framing::Single);
@@ -151,7 +155,7 @@ fn live(disk: &mut SimDisk, durable: &mut u64) -> Result<(), EngineError> {
         for (ticket, _) in syncs {
             log.on_synced(ticket);
         }
-        // Syncs take no time on this disk.
+        // Syncs complete instantly on this disk.
         *durable = (*durable).max(log.durable().0);
         if round == 4 {
             let to = log.written().0 - 4;
@@ -164,8 +168,8 @@ fn live(disk: &mut SimDisk, durable: &mut u64) -> Result<(), EngineError> {
     Ok(())
 }
 
-/// Whatever operation of the disk is the last, in whatever state the crash leaves the disk, the log is one piece, has all that was
-/// durable, and goes on.
+/// Checks that after a crash in any disk operation, under any crash policy, the log is contiguous,
+/// has every durable entry, and is still usable.
 #[test]
 fn a_crash_in_any_operation_leaves_a_log_in_one_piece() {
     let mut operations = 0;
@@ -218,7 +222,8 @@ fn step() -> impl Strategy<Value = Step> {
 }
 
 proptest! {
-    /// Whatever is appended, cut off and dropped, the files hold what is left, and a reader finds it where it was.
+    /// Checks that after any sequence of appends, truncations and drops, the files hold exactly the
+    /// remaining entries at their original indexes.
     #[test]
     fn a_log_in_files_is_what_is_left_of_it(steps in prop::collection::vec(step(), 1..40)) {
         let mut disk = disk();

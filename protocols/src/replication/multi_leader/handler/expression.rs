@@ -1,4 +1,4 @@
-//! Expressions: read from text, and evaluated.
+//! Parsing and evaluation of handler expressions.
 
 use std::collections::BTreeSet;
 
@@ -6,19 +6,19 @@ use bytes::Bytes;
 
 use super::Surroundings;
 
-/// How many bytes an expression may produce, with everything on the way to its result.
+/// The maximum number of bytes that an expression may produce, including intermediate results.
 pub const BYTES_MAX: usize = 1 << 20;
 
-/// How deeply calls may be nested.
+/// The maximum nesting depth of function calls.
 const DEPTH_MAX: usize = 32;
 
-/// Why a text is no expression.
+/// An error in the text of an expression.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("at character {at}: {message}")]
 pub struct ParseError {
-    /// The place in the text, in characters from 1.
+    /// The position of the error in the text, in characters, starting at 1.
     pub at: usize,
-    /// What is wrong, and what was expected.
+    /// A description of the error and of what was expected.
     pub message: String,
 }
 
@@ -51,7 +51,7 @@ const NAMES: &[(&str, Name)] = &[
     ("now", Name::Now),
 ];
 
-/// Names, and how many arguments each takes.
+/// The built-in functions, with their names and numbers of arguments.
 const FUNCTIONS: &[(&str, Function, usize)] = &[
     ("first", Function::First, 1),
     ("last", Function::Last, 1),
@@ -170,7 +170,7 @@ impl Parser {
         }
     }
 
-    /// The next character that is no white space.
+    /// Skips whitespace and returns the next character.
     fn next(&mut self) -> Option<char> {
         self.take_while(char::is_whitespace);
         self.text.get(self.at).copied()
@@ -198,7 +198,7 @@ struct Evaluation<'a> {
 }
 
 impl Evaluation<'_> {
-    /// `None`: it has no value, or is too large.
+    /// Evaluates an expression, or returns `None` if it has no value or its result is too large.
     fn list(&mut self, expression: &Expression) -> Option<Vec<Bytes>> {
         let list = match expression {
             Expression::Text(text) => vec![text.clone()],
@@ -273,7 +273,7 @@ fn call(function: Function, mut list: Vec<Bytes>, second: &[Bytes]) -> Option<Ve
     Some(vec![one])
 }
 
-/// By number if all are numbers, otherwise by alphabet.
+/// Sorts the values numerically if all are numbers, and alphabetically otherwise.
 fn sort(list: &mut [Bytes]) {
     match numbers(list) {
         Some(_) => list.sort_by_key(|it| (to_number(it), it.clone())),

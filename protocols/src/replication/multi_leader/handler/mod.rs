@@ -1,8 +1,9 @@
-//! Handlers: rules of one's own for conflicts.
+//! Custom conflict handlers.
 //!
-//! A handler gets the concurrent values of a key and returns the one that takes their place. Every replica calls it by itself. If it
-//! depends on nothing but the values, all replicas come to the same result; if it looks at the clock, or at who calls it, they differ for
-//! good. `here` and `now` exist to show that.
+//! A handler receives the concurrent values of a key and returns the value that replaces them. Each
+//! replica calls the handler independently. If the handler depends only on the values, all replicas
+//! reach the same result. If it depends on the clock or on the calling replica, the replicas
+//! diverge permanently. `here` and `now` exist to demonstrate this.
 //!
 //! Handlers are Rust functions ([`Handler::native`]), or expressions in scenario files:
 //!
@@ -14,19 +15,20 @@
 //!
 //! | name | result |
 //! |---|---|
-//! | `values` | the concurrent values, in alphabetical order, each once |
-//! | `here`, `now` | the number of the replica that evaluates the expression, its wall clock in milliseconds |
-//! | `first(list)`, `last(list)` | that value |
-//! | `min(list)`, `max(list)` | by number if all are numbers, otherwise by alphabet |
-//! | `longest(list)` | the first one of the greatest length |
-//! | `sum(list)`, `count(list)` | numbers |
+//! | `values` | the distinct concurrent values, in alphabetical order |
+//! | `here`, `now` | the number of the replica that evaluates the expression, and its wall-clock time in milliseconds |
+//! | `first(list)`, `last(list)` | the first or last value |
+//! | `min(list)`, `max(list)` | the least or greatest value, compared numerically if all are numbers and alphabetically otherwise |
+//! | `longest(list)` | the first of the longest values |
+//! | `sum(list)`, `count(list)` | a number |
 //! | `sort(list)`, `unique(list)` | a list |
-//! | `split(list, separator)`, `join(list, separator)` | the parts of all, and one text |
-//! | `without(list, list)` | what the second one does not have |
+//! | `split(list, separator)`, `join(list, separator)` | the parts of all the values, or a single joined text |
+//! | `without(list, list)` | the values of the first list that are not in the second |
 //!
-//! A text is a list with one value, and a list stands for its values in their order. An expression has no loops, and a
-//! [limit](BYTES_MAX) for what it may produce, so every call ends soon. Without a result, for instance because `sum` finds a value that is
-//! no number, all values stay as siblings.
+//! A text is a list with a single value, and a list represents its values in order. Expressions
+//! have no loops, and their output has a size [limit](BYTES_MAX), so every call terminates quickly.
+//! If an expression has no result, for example because `sum` encounters a non-numeric value, all
+//! values are kept as siblings.
 
 mod expression;
 
@@ -39,12 +41,13 @@ use seedbed_sim::{NodeId, WallTime};
 use expression::Expression;
 pub use expression::{BYTES_MAX, ParseError};
 
-/// What a handler could look at besides the values, and had better not.
+/// Additional inputs that are available to a handler. A handler should ignore them and use only the
+/// values.
 #[derive(Clone, Copy, Debug)]
 pub struct Surroundings {
-    /// The replica that calls it.
+    /// The replica that calls the handler.
     pub node: NodeId,
-    /// The wall clock of that.
+    /// The calling replica's wall-clock time.
     pub now: WallTime,
 }
 
@@ -56,7 +59,7 @@ enum Rule {
     Native(Arc<Function>),
 }
 
-/// A rule for conflicts. Two are equal if their texts are.
+/// A rule for resolving conflicts. Two handlers are equal if their texts are equal.
 #[derive(Clone)]
 pub struct Handler {
     text: Arc<str>,
@@ -64,10 +67,11 @@ pub struct Handler {
 }
 
 impl Handler {
-    /// An expression.
+    /// Parses a handler from an expression.
     ///
     /// # Errors
-    /// If it is none. The error says where, and what was expected.
+    /// Returns an error if `text` is not a valid expression. The error gives the position and what
+    /// was expected.
     pub fn parse(text: &str) -> Result<Self, ParseError> {
         Ok(Self {
             rule: Rule::Expression(Arc::new(Expression::parse(text)?)),
@@ -75,7 +79,8 @@ impl Handler {
         })
     }
 
-    /// A function, and a name for people. It should depend on the values alone.
+    /// Creates a handler from a function and a human-readable name. The function should depend only
+    /// on the values.
     pub fn native(
         name: &str,
         function: impl Fn(&[Bytes], Surroundings) -> Option<Bytes> + Send + Sync + 'static,
@@ -86,12 +91,12 @@ impl Handler {
         }
     }
 
-    /// The expression, or the name of the function.
+    /// Returns the text of the expression, or the name of the function.
     pub fn text(&self) -> &str {
         &self.text
     }
 
-    /// The value that takes the place of these; `None`: it has none for them.
+    /// Returns the value that replaces `values`, or `None` if the handler has no result for them.
     pub fn call(&self, values: &[Bytes], here: Surroundings) -> Option<Bytes> {
         match &self.rule {
             Rule::Expression(expression) => expression.evaluate(values, here),
@@ -100,7 +105,7 @@ impl Handler {
     }
 }
 
-/// The greatest value.
+/// The default handler picks the greatest value.
 impl Default for Handler {
     fn default() -> Self {
         Self::parse("max(values)").expect("a valid expression")

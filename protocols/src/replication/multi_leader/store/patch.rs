@@ -1,4 +1,5 @@
-//! Patches: the entries in the [journal](crate::replication::journal) of a large text, set or list.
+//! Patches, which are the entries in the [journal](crate::replication::journal) of a large text,
+//! set or list.
 
 use bytes::Bytes;
 
@@ -10,15 +11,15 @@ use crate::replication::multi_leader::parts::{Parts, push_number};
 use crate::replication::multi_leader::record::Record;
 use crate::versioning::ActorId;
 
-/// A small change of a record.
+/// A small change to a record.
 pub(in crate::replication::multi_leader) enum Patch<'a> {
     /// A delta of a counter, set or list.
     Data(&'a Data),
-    /// The edits in a change.
+    /// The encoded text edits from a change.
     Edits(&'a [u8]),
     /// An edit by a user of this replica, which the first leader has yet to order.
     Typed(ActorId, TextOperation),
-    /// An edit that this replica has ordered, as the first leader.
+    /// An edit that this replica has ordered in its role as the first leader.
     Ordered(CommittedOperation),
 }
 
@@ -28,7 +29,8 @@ const TYPED: u8 = 2;
 const ORDERED: u8 = 3;
 
 impl<'a> Patch<'a> {
-    /// The patch with the effect of an update; `None` if the update changes the record's versions.
+    /// Returns the patch that is equivalent to an update, or `None` if the update changes the
+    /// record's versions.
     pub(super) fn of(update: &'a Update) -> Option<Self> {
         match update {
             Update::Data(delta) => Some(Self::Data(delta)),
@@ -62,7 +64,8 @@ impl<'a> Patch<'a> {
     }
 }
 
-/// Applies encoded patches to an encoded record. The error says what is wrong with them.
+/// Applies encoded patches to an encoded record. Returns a description of the problem if they are
+/// invalid.
 pub(super) fn replay(
     snapshot: &[u8],
     patches: &[Bytes],

@@ -1,4 +1,5 @@
-//! Devices that were offline, replicas that have lost something, and followers.
+//! Tests of catching up, for devices that were offline, replicas that have lost data, and
+//! followers.
 
 use seedbed_sim::{NodeId, Outcome, Reason, Span};
 
@@ -49,7 +50,8 @@ fn a_replica_that_has_lost_everything_gets_it_back() {
     }
 }
 
-/// A write reached another leader before it was durable at its own, which then crashed. The next one must not be taken for it.
+/// A write reaches another leader before it is durable at its own leader, which then crashes. The
+/// next write must not be mistaken for the lost one.
 #[test]
 fn a_number_is_never_used_for_two_changes() {
     let mut cluster = Cluster::new(Settings::new(2));
@@ -75,7 +77,8 @@ fn a_number_is_never_used_for_two_changes() {
     assert_eq!(cluster.everywhere("x"), [["lost"], ["lost"]]);
 }
 
-/// The first change was lost on its way, and its leader then lost its memory. Nobody can ever apply the second one.
+/// The first change is lost in transit, and its leader then loses its in-memory state. No replica
+/// can ever apply the second change.
 #[test]
 fn a_change_whose_predecessor_is_gone_does_not_keep_the_cluster_busy() {
     let crash = seedbed_sim::CrashPolicy::Drop;
@@ -165,8 +168,9 @@ fn a_client_asks_another_leader_if_its_own_is_down() {
     assert!(matches!(cluster.outcome(request), Some(Outcome::Ok(reply)) if reply.by == NodeId(1)));
 }
 
-/// A storm found this (hybrid clocks, seed 45): a leader took a copy without advancing its clock, so its next write lost against a
-/// value that the client had just read.
+/// A regression test for a bug found by randomised testing (a storm with hybrid clocks, seed 45). A
+/// leader received a copy without advancing its clock, so its next write lost to a value that the
+/// client had just read.
 #[test]
 fn a_write_after_a_copy_replaces_what_the_copy_brought() {
     let mut cluster = Cluster::new(Settings {

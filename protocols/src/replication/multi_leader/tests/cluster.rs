@@ -1,4 +1,4 @@
-//! A multi-leader cluster under the hand-driven host, with a client at each leader.
+//! A multi-leader cluster running in the manual test harness, with one client per leader.
 
 use std::ops::{Deref, DerefMut};
 
@@ -54,13 +54,14 @@ impl Cluster {
         }
     }
 
-    /// The client of a leader asks for this.
+    /// Submits an operation from a leader's client.
     pub(super) fn ask(&mut self, client: u32, operation: Operation) -> RequestId {
         let client = self.client(client);
         self.host.request(client, Request::new(operation, None))
     }
 
-    /// The same, and its leader answers before anything reaches other leaders.
+    /// Submits an operation and returns its outcome. The leader responds before any message reaches
+    /// the other leaders.
     pub(super) fn answer(&mut self, client: u32, operation: Operation) -> Outcome<Reply> {
         let id = self.ask(client, operation);
         let leader = NodeId(client);
@@ -77,13 +78,13 @@ impl Cluster {
         self.outcome(id).expect("an answer")
     }
 
-    /// Writes at a leader.
+    /// Performs a write at a leader and asserts that it succeeds.
     pub(super) fn write(&mut self, client: u32, operation: Operation) {
         let outcome = self.answer(client, operation);
         assert!(matches!(outcome, Outcome::Ok(_)), "{outcome:?}");
     }
 
-    /// What a client reads at its leader.
+    /// Returns the values that a client reads from its leader.
     pub(super) fn read(&mut self, client: u32, key: &str) -> Vec<String> {
         match self.answer(client, get(key)) {
             Outcome::Ok(reply) => {
@@ -94,7 +95,7 @@ impl Cluster {
         }
     }
 
-    /// What each replica has under a key.
+    /// Returns each replica's values for a key.
     pub(super) fn everywhere(&self, key: &str) -> Vec<Vec<String>> {
         let content = |id| texts(self.contents(id).get(key.as_bytes()));
         self.replicas().map(content).collect()

@@ -1,4 +1,5 @@
-//! The same conflict under each rule, and what else two leaders can disagree about.
+//! Tests of the same conflict under each resolution rule, and of other disagreements between two
+//! leaders.
 
 use bytes::Bytes;
 use seedbed_sim::{NodeId, Outcome, Reason, Span};
@@ -11,7 +12,8 @@ use super::cluster::{Cluster, delete, put};
 use crate::crdt::DataType;
 use crate::kv::Operation;
 
-/// DDIA's figure 5-7: the title is A everywhere, and two leaders change it at once.
+/// Sets up DDIA's figure 5-7, in which the title is A on every replica and two leaders change it
+/// concurrently.
 fn title(settings: Settings) -> Cluster {
     let mut cluster = Cluster::new(settings);
     cluster.write(0, put("title", "A"));
@@ -45,7 +47,7 @@ fn each_rule_resolves_the_same_conflict_in_its_way() {
         (Conflicts::Merge, [&["B/C"], &["B/C"]]),
         (Conflicts::Siblings, [&["B", "C"], &["B", "C"]]),
         (Conflicts::Handler, [&["C"], &["C"]]),
-        // What arrives last: leaders exchange their values.
+        // Each leader keeps the value that it received last, so the leaders swap values.
         (Conflicts::LastReceived, [&["C"], &["B"]]),
     ] {
         let cluster = title(two_leaders(rule));
@@ -82,7 +84,7 @@ fn an_update_survives_a_concurrent_delete_where_values_are_kept() {
     for (rule, expected) in [
         (Conflicts::Siblings, vec!["new"]),
         (Conflicts::Merge, vec!["new"]),
-        // Leader 2 has the last word, and it deletes.
+        // Leader 2 takes precedence, so its delete wins.
         (Conflicts::HighestReplica, vec![]),
         (Conflicts::LastWriteWins, vec![]),
     ] {
@@ -100,7 +102,8 @@ fn an_update_survives_a_concurrent_delete_where_values_are_kept() {
     }
 }
 
-/// Leader 1 is an hour ahead. Leader 2 has seen its write and replaces it, in vain.
+/// Leader 1's clock is an hour ahead. Leader 2 sees leader 1's write and overwrites it, but with
+/// wall-clock timestamps the overwrite has no effect.
 #[test]
 fn a_wall_clock_that_is_ahead_wins_over_later_writes_and_logical_clocks_do_not() {
     for (clock, expected) in [
@@ -161,7 +164,8 @@ fn a_handler_can_run_when_the_key_is_read() {
     assert_eq!(cluster.everywhere("title"), [["B and C"], ["B and C"]]);
 }
 
-/// Two leaders give the same name to two people, unless they ask each other first.
+/// Two leaders give the same name to two different people unless the leaders check with each other
+/// first.
 #[test]
 fn a_unique_name_needs_synchronous_detection() {
     for (detection, planted, winners) in [
@@ -250,7 +254,8 @@ fn writes_at_the_home_of_a_key_never_conflict_until_the_key_moves() {
         cluster.exchange();
     }
     assert_eq!(conflicts(&cluster), Vec::<String>::new());
-    // The last write at the old home is under way when the first one arrives at the new home.
+    // The last write at the old home leader is still in flight when the first write arrives at the
+    // new one.
     let old_home_is_cut_off =
         |it: &crate::replication::harness::InFlight<_>| [it.from, it.to] == [NodeId(0), NodeId(1)];
     cluster.ask(0, put("x", "at the old home"));
@@ -264,7 +269,7 @@ fn writes_at_the_home_of_a_key_never_conflict_until_the_key_moves() {
     );
 }
 
-/// Two people correct a text at the same time, and one of them was offline for a while.
+/// Two users correct a text concurrently, one of them after being offline for a while.
 #[test]
 fn edits_of_a_text_are_merged() {
     for texts in Texts::CATALOG.iter().map(|it| it.1) {

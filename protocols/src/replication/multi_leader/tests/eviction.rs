@@ -1,4 +1,5 @@
-//! A majority of the leaders continues without the others, and no two writes conflict.
+//! Checks that a majority of the leaders can continue without the others, and that no two writes
+//! conflict.
 
 use std::collections::BTreeMap;
 
@@ -18,7 +19,8 @@ const TIMEOUT: Span = Span::from_millis(250);
 const SECOND: Span = Span::from_secs(1);
 const THIRD: NodeId = NodeId(2);
 
-/// With siblings, any two concurrent writes of a key show as a conflict.
+/// Returns settings that keep siblings, so that any two concurrent writes to a key appear as a
+/// conflict.
 fn settings(leaders: u32) -> Settings {
     Settings {
         detection: Detection::Synchronous,
@@ -37,12 +39,14 @@ fn cluster(leaders: u32) -> Cluster {
     evicting(settings(leaders), EngineKind::Log, CrashPolicy::Drop)
 }
 
-/// Loses the messages between the third of three leaders and the others.
+/// Matches the messages between the third leader and the other two, so that those messages can be
+/// dropped.
 fn isolates_third(it: &InFlight<Node>) -> bool {
     it.from.0 < 3 && it.to.0 < 3 && [it.from, it.to].contains(&THIRD)
 }
 
-/// The outcome of an operation, after a second in which some messages are lost.
+/// Returns the outcome of an operation after one second, during which messages that match `is_lost`
+/// are dropped.
 fn attempt(
     cluster: &mut Cluster,
     client: u32,
@@ -161,7 +165,8 @@ fn leaders_without_a_link_do_not_evict_each_other() {
 #[derive(Clone, Debug)]
 enum Step {
     Put(u8),
-    /// Time passes while the leaders whose bits are set are cut off from the others. With `changes_only`, claims still cross the cut.
+    /// Advances time while the leaders whose bits are set in `side` are partitioned from the
+    /// others. With `changes_only`, claims can still cross the partition.
     Split {
         side: u8,
         millis: u16,
@@ -254,7 +259,7 @@ fn is_safe_and_live(run: &Run, planted: Planted) -> Result<(), TestCaseError> {
             }
         }
     }
-    // No grant is left behind.
+    // A final write must succeed, which shows that no grant is still held.
     prop_assert_eq!(attempt(&mut cluster, 0, put("x", "last"), |_| false), OK);
     prop_assert!(cluster.everywhere("x").iter().all(|it| it == &["last"]));
     Ok(())

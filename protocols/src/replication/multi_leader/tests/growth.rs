@@ -1,4 +1,5 @@
-//! Large texts and sets: what is written grows with the changes, and a restart loses nothing.
+//! Checks that the bytes written for large texts and sets are proportional to the changes, and that
+//! a restart loses nothing.
 
 use bytes::Bytes;
 use seedbed_sim::{Disk, NodeId};
@@ -7,20 +8,21 @@ use super::super::{Conflicts, Settings, Texts};
 use super::cluster::{Cluster, put};
 use crate::kv::Operation;
 
-/// 64 characters that compress badly and occur in no other word.
+/// Returns a word of 64 characters that compresses poorly and does not occur within any other word.
 fn word(number: u64) -> String {
     let hash = |part| xxhash_rust::xxh3::xxh3_64_with_seed(&number.to_le_bytes(), part);
     (0..4).map(|part| format!("{:016x}", hash(part))).collect()
 }
 
-/// Makes two leaders perform `step` 300 times, with a restart of each now and then. Checks that the last third costs about as much as the
-/// one before it, and returns what both leaders hold.
+/// Runs `step` 300 times on two leaders, restarting each leader occasionally. Checks that the last
+/// third of the steps costs about as much as the middle third, and returns the contents of both
+/// leaders.
 fn grow(settings: Settings, mut step: impl FnMut(&mut Cluster, u64)) -> Vec<String> {
     let mut cluster = Cluster::new(settings);
     let mut written_bytes = Vec::new();
     for number in 1..=300 {
         step(&mut cluster, number);
-        // Every second pair of writes is concurrent.
+        // Every other pair of writes is concurrent.
         if number % 4 != 3 {
             cluster.host.drain();
         }

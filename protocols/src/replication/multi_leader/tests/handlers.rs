@@ -1,4 +1,4 @@
-//! Expressions that resolve conflicts.
+//! Tests of the expressions that resolve conflicts.
 
 use bytes::Bytes;
 use seedbed_sim::{NodeId, WallTime};

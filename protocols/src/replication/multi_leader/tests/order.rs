@@ -1,4 +1,4 @@
-//! Topologies, and the order in which changes arrive.
+//! Tests of topologies and of the order in which changes arrive.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -16,7 +16,8 @@ fn shaped(topology: Shape, leaders: u32) -> Settings {
     }
 }
 
-/// Figure 5-8: a change passes each leader once, in every topology, and comes back to nobody.
+/// In every topology, a change passes through each leader once and never comes back (DDIA figure
+/// 5-8).
 #[test]
 fn a_change_is_sent_to_each_replica_once() {
     for (topology, messages) in [
@@ -50,7 +51,9 @@ fn messages_for_a_change(settings: Settings) -> usize {
     cluster.sent().filter(changes).count()
 }
 
-/// Who gets a change of leader 1 while leader 3 is down: in a ring nobody behind it, in a star and all-to-all everyone else.
+/// Checks which leaders receive a change from leader 1 while leader 3 is down. In a ring, the
+/// change does not reach the leaders after leader 3. In a star or all-to-all topology, it reaches
+/// all the remaining leaders.
 #[test]
 fn a_dead_leader_cuts_off_whom_the_topology_puts_behind_it() {
     for (topology, dead, reached) in [
@@ -77,7 +80,7 @@ fn a_dead_leader_cuts_off_whom_the_topology_puts_behind_it() {
     }
 }
 
-/// The replicas that a change of a leader reaches while another one is dead.
+/// Returns the replicas that a change from `leader` reaches while `dead` is down.
 fn reach(topology: &Topology, leader: NodeId, dead: NodeId) -> BTreeSet<NodeId> {
     let mut reached = BTreeSet::from([leader]);
     let mut latest = vec![leader];
@@ -114,7 +117,7 @@ fn a_new_link_closes_a_ring_again_and_brings_what_was_missed() {
     );
 }
 
-/// Figure 5-9: leader 2 gets the update of x before x itself.
+/// Leader 2 receives the update of x before the write that created x (DDIA figure 5-9).
 #[test]
 fn causal_order_makes_an_update_wait_for_what_it_updates() {
     for (causal_order, early, finally) in [(false, vec!["2"], "1"), (true, vec![], "2")] {
@@ -149,7 +152,7 @@ fn a_missing_change_is_fetched_from_any_neighbour_that_has_it() {
     let mut cluster = Cluster::new(Settings::new(3));
     cluster.write(0, put("x", "1"));
     let lost = |it: &InFlight<Node>| [it.from, it.to] == [NodeId(0), NodeId(1)];
-    // Leader 1 never reaches leader 2 again, but leader 3 does.
+    // No further message from leader 1 reaches leader 2, but messages from leader 3 do.
     cluster.pass_but(Span::from_secs(1), lost);
     assert_eq!(cluster.everywhere("x"), [["1"]; 3]);
 }
@@ -175,7 +178,7 @@ fn what_the_buffer_has_no_room_for_comes_again() {
 #[test]
 fn topologies_are_equal_if_their_links_are() {
     let links = |topology| Topology::new(&shaped(topology, 3));
-    // Of three leaders, the first is connected to both others in a star and in a tree.
+    // With three leaders, a star and a tree both connect the first leader to the other two.
     assert_eq!(links(Shape::Star), links(Shape::Tree));
     assert_ne!(links(Shape::Star), links(Shape::Ring));
     let ways: BTreeMap<u32, usize> = (0..3)

@@ -1,8 +1,10 @@
-//! What holds whatever happens: random writes at all leaders, messages that are lost, repeated or overtaken, crashes, also in the middle of
-//! a handler, and with any legal state of the disk after them.
+//! Properties that must hold under random writes at all leaders and random faults. Messages are
+//! lost, duplicated and reordered. Nodes can crash, even in the middle of a handler, leaving any
+//! legal disk state.
 //!
-//! The changes that were sent say what must come of it: a version stays until one replaces it whose leader had seen it, and the rule decides
-//! among those that are left.
+//! The expected result is computed from the changes that were sent. A version survives until it is
+//! replaced by a write whose leader had seen it. The conflict rule then chooses among the surviving
+//! versions.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,7 +25,7 @@ use crate::replication::harness::{Event, is_broken};
 use crate::storage::EngineKind;
 use crate::versioning::Dot;
 
-/// What happens next.
+/// One step of a random run.
 #[derive(Clone, Debug)]
 enum Step {
     Put { client: u8, key: u8 },
@@ -51,11 +53,12 @@ struct Setup {
     engine: EngineKind,
     crash: CrashPolicy,
     causal_order: bool,
-    /// Whether buffers and logs are so small that changes come again, and copies are needed.
+    /// Whether buffers and logs are small enough to force retransmissions and full copies.
     is_tight: bool,
 }
 
-/// With these rules, replicas that have applied the same changes hold the same.
+/// The conflict rules that guarantee convergence, meaning that replicas that have applied the same
+/// changes have the same contents.
 const CONVERGENT: [Conflicts; 5] = [
     Conflicts::LastWriteWins,
     Conflicts::HighestReplica,
@@ -92,7 +95,7 @@ fn setup() -> impl Strategy<Value = Setup> {
     )
 }
 
-/// A write that a client has asked for.
+/// A write that a client has requested.
 #[derive(Clone, Debug)]
 enum Act {
     Put(String),
@@ -103,7 +106,7 @@ enum Act {
 struct Run {
     cluster: Cluster,
     acts: BTreeMap<RequestId, Act>,
-    /// Whether a crash loses nothing that was acknowledged.
+    /// Whether acknowledged writes survive a crash.
     is_durable: bool,
 }
 
@@ -123,7 +126,7 @@ impl Run {
             causal_order: setup.causal_order,
             buffer_max,
             log_max,
-            // A second leader would accept the same write again.
+            // Retries are disabled, because a second leader would accept the same write again.
             retry_after: None,
             planted,
             ..Settings::new(setup.leaders)
@@ -168,7 +171,8 @@ impl Run {
         }
     }
 
-    /// All changes that were sent, and not lost on their way and at their leader.
+    /// Returns all changes that were sent, except those that were lost both in transit and at their
+    /// leader.
     fn changes(&self) -> BTreeMap<Dot, Arc<Change>> {
         let seen = &self.replica(NodeId(0)).store.seen;
         let mut changes = BTreeMap::new();
@@ -182,7 +186,8 @@ impl Run {
         changes
     }
 
-    /// A replica has applied each change after those that its leader had applied before.
+    /// Checks that a replica applied each change only after its dependencies, which are the changes
+    /// that the originating leader had already applied.
     fn check_order(&self, id: NodeId) -> Result<(), TestCaseError> {
         let store = &self.replica(id).store;
         let mut seen = store.cut.clone();
@@ -197,7 +202,7 @@ impl Run {
         Ok(())
     }
 
-    /// What must be true once all nodes are up and have had time.
+    /// Checks the properties that must hold once all nodes are up and the cluster has settled.
     fn check_settled(&mut self) -> Result<(), TestCaseError> {
         self.cluster.settle();
         for event in &self.cluster.host.events {
@@ -232,7 +237,8 @@ impl Run {
         self.check_acknowledged(&changes)
     }
 
-    /// A key holds what its rule makes of the versions that nobody has replaced, and what it drops is reported.
+    /// Checks that a key holds the result of applying the conflict rule to its surviving versions,
+    /// and that any discarded version is reported.
     fn check_key(
         &self,
         key: &str,
@@ -279,7 +285,8 @@ impl Run {
         Ok(())
     }
 
-    /// What a leader has acknowledged is a change, unless its disk forgets.
+    /// Checks that every acknowledged write appears among the changes, unless the storage is not
+    /// durable.
     fn check_acknowledged(
         &self,
         changes: &BTreeMap<Dot, Arc<Change>>,
@@ -331,7 +338,7 @@ fn ten_thousand_runs_come_to_what_the_rule_makes_of_the_writes() {
     )));
 }
 
-/// Each bug, and a run that is known to find it.
+/// Each deliberately injected bug is paired with a run that is known to detect it.
 #[test]
 fn every_planted_bug_is_found() {
     for (planted, first) in [

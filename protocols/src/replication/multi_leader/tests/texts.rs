@@ -1,4 +1,4 @@
-//! Texts that several people edit, whatever happens on the way.
+//! Tests of collaborative text editing under arbitrary faults.
 
 use proptest::prelude::*;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, RequestId};
@@ -17,7 +17,7 @@ use crate::versioning::ActorId;
 
 #[derive(Clone, Debug)]
 enum Step {
-    /// A user types a character into the text of its leader, or deletes one.
+    /// A user inserts or deletes one character in their leader's text.
     Edit {
         client: u8,
         place: u8,
@@ -41,7 +41,7 @@ struct Setup {
     topology: Shape,
     engine: EngineKind,
     crash: CrashPolicy,
-    /// Whether logs are so short that copies are needed.
+    /// Whether logs are short enough to force full copies.
     is_tight: bool,
 }
 
@@ -76,12 +76,13 @@ enum Edit {
     Deleted(char),
 }
 
-/// The character that the edit of this number types: each is another one.
+/// Returns the character inserted by edit `number`. Each edit inserts a different character.
 fn character(number: usize) -> char {
     char::from_u32('一' as u32 + number as u32).expect("there are thousands")
 }
 
-/// All replicas come to one text. It has every character once that was acknowledged and that nobody has deleted.
+/// Checks that all replicas converge to one text, in which every acknowledged character that was
+/// not deleted appears exactly once.
 fn holds((setup, steps): (Setup, Vec<Step>), planted: Planted) -> Result<(), TestCaseError> {
     let mut cluster = Cluster::with(
         Settings {
@@ -96,7 +97,7 @@ fn holds((setup, steps): (Setup, Vec<Step>), planted: Planted) -> Result<(), Tes
         setup.engine,
         setup.crash,
     );
-    // By whom, and what: a character that was typed or deleted.
+    // Each entry records a client, its request, and the character that it typed or deleted.
     let mut edits: Vec<(u32, RequestId, Edit)> = Vec::new();
     for (number, step) in steps.iter().enumerate() {
         match step {
@@ -110,7 +111,8 @@ fn holds((setup, steps): (Setup, Vec<Step>), planted: Planted) -> Result<(), Tes
             } => {
                 let client = u32::from(*client) % setup.leaders;
                 let is_up = |id| cluster.host.is_up(id);
-                // One text after the other: the next one is what the user makes of this.
+                // A client has one write in progress at a time, because each new text is an edit of
+                // the previous one.
                 let is_writing =
                     |it: &(u32, RequestId, Edit)| it.0 == client && cluster.outcome(it.1).is_none();
                 if !is_up(NodeId(client))
@@ -130,7 +132,7 @@ fn holds((setup, steps): (Setup, Vec<Step>), planted: Planted) -> Result<(), Tes
                 };
                 let text: String = shown.iter().collect();
                 let id = cluster.ask(client, put("x", &text));
-                // It arrives before the leader has another text.
+                // Deliver the request before the leader's text can change.
                 let is_it = |it: &crate::replication::harness::InFlight<super::super::Node>| {
                     it.from == cluster.client(client) && matches!(it.message, Message::Request(_))
                 };
@@ -166,8 +168,9 @@ fn holds((setup, steps): (Setup, Vec<Step>), planted: Planted) -> Result<(), Tes
     Ok(())
 }
 
-/// Found by one of ten thousand random runs: a replica that has taken a copy puts its own edit into the text by a guess, and the first leader
-/// had given it another place.
+/// A regression test for a bug found in one of ten thousand random runs. A replica that had
+/// received a copy estimated the position of its own edit, but the first leader had placed the edit
+/// elsewhere.
 #[test]
 fn the_place_that_the_first_leader_gives_an_edit_counts_more_than_a_guess() {
     let [author, other] = [ActorId(1), ActorId(2)];
@@ -224,7 +227,7 @@ fn who_has_not_seen_the_latest_text_deletes_nothing_of_it() {
                 other => panic!("{other:?}"),
             }
         };
-        // Two users of one leader.
+        // Two users share one leader.
         let none = CausalContext::default();
         let seen = write(&mut cluster, 0, &none, "tea and cake");
         write(&mut cluster, 0, &seen, "hot tea and cake");

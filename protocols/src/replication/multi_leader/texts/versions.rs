@@ -1,7 +1,7 @@
 //! The encoding of a text's versions for three-way merging.
 //!
-//! A short version is encoded whole. A long one is encoded as its difference from its first parent, as Git does in a pack file. Decoded
-//! versions then also share most of their memory.
+//! A short version is encoded in full. A long version is encoded as a difference from its first
+//! parent, as in a Git pack file. As a result, decoded versions also share most of their memory.
 
 use ropey::Rope;
 
@@ -11,10 +11,10 @@ use crate::replication::multi_leader::change::push_dot;
 use crate::replication::multi_leader::parts::{Parts, push_number, push_part};
 use crate::versioning::{Dot, VersionVector};
 
-/// Shorter versions are encoded whole.
+/// The size in bytes below which a version is encoded in full.
 const DIFFERENCE_BYTES_MIN: usize = 1024;
 
-/// The first byte of a difference. UTF-8 never contains it.
+/// The byte that marks an encoded difference. It never occurs in UTF-8.
 const DIFFERENCE: u8 = 0xFF;
 
 /// Appends the versions that are not in `known`.
@@ -37,7 +37,8 @@ pub(super) fn push_versions(graph: &VersionGraph<Rope>, known: &VersionVector, o
     }
 }
 
-/// Adds the versions in `parts` to the graph. The error says what is wrong with them.
+/// Adds the versions in `parts` to the graph. Returns a description of the problem if they are
+/// invalid.
 pub(super) fn read_versions(
     graph: &mut VersionGraph<Rope>,
     parts: &mut Parts<'_>,
@@ -69,7 +70,7 @@ pub(super) fn read_versions(
             return Err(orphan.to_owned());
         }
     }
-    // The graph remembers the result, so readers and later merges do not repeat the work.
+    // The graph caches the result, so readers and later merges do not repeat the work.
     graph.merged();
     Ok(())
 }

@@ -1,11 +1,13 @@
-//! Narrowing an edit of a long text to its surroundings, so that the rest of the text need not be compared word by word.
+//! Narrows an edit of a long text down to the passage around the edit, so that the rest of the text
+//! need not be compared word by word.
 
 use std::ops::Range;
 
-/// Shorter texts are compared whole.
+/// The size in bytes below which a text is compared in full.
 const TEXT_BYTES_MIN: usize = 4096;
 
-/// The extents of one passage in three texts. The seen and the written text are equal outside it.
+/// The range that one passage occupies in each of the current, seen and written texts. The seen and
+/// written texts are identical outside this passage.
 pub(super) struct Window {
     pub(super) current: Range<usize>,
     pub(super) seen: Range<usize>,
@@ -13,8 +15,9 @@ pub(super) struct Window {
 }
 
 impl Window {
-    /// The passage from the word before the edit to the word after it. It is `None` if the current text is short, or if one of these
-    /// words does not occur exactly once in both the seen and the current text.
+    /// Returns the passage from the word before the edit to the word after it. Returns `None` if
+    /// the current text is short, or if either word does not occur exactly once in both the seen
+    /// and the current text.
     pub(super) fn around_edit(current: &str, seen: &str, written: &str) -> Option<Self> {
         if current.len() < TEXT_BYTES_MIN {
             return None;

@@ -1,40 +1,49 @@
-//! When a follower applies what is durable in its log: at once, on several workers that each take their time, or late on purpose.
+//! Controls when a follower applies its durable log entries: immediately, on several workers that
+//! each need time to apply an entry, or after a deliberate delay.
 //!
-//! A leader makes its changes side by side, and a follower that repeats them one after the other may not keep up with it. Two
-//! cures are common, and one thing that looks like a disease:
+//! A leader makes changes concurrently, so a follower that replays them serially may not keep up.
+//! The first two settings below reduce lag, and the third adds it deliberately:
 //!
-//! - **Workers** ([`Apply::workers`]): so many entries are in the making at a time, each for as long as [`Apply::takes`]. Entries that
-//!   change one key wait for each other, so that every key ends as at the leader.
-//! - **The order in which they show** ([`Order`]): in the log's order, so that a reader sees a state that the leader had once; or as
-//!   soon as each is done. Then lag is the shortest, and a reader may see the answer and not the question.
-//! - **A delay** ([`Apply::delay`]): the follower lags on purpose. Who has deleted the wrong thing finds it there for so long.
+//! - **Workers** ([`Apply::workers`]) sets how many entries are applied concurrently. Each takes
+//!   [`Apply::takes`]. Entries that change the same key wait for each other, so every key ends up
+//!   with the same value as on the leader.
+//! - **Visibility order** ([`Order`]) is either log order or completion order. In log order, a
+//!   reader always sees a state that the leader once had. Completion order minimises lag, but a
+//!   reader may see an answer without its question.
+//! - **A delay** ([`Apply::delay`]) makes the follower lag deliberately. Data that was deleted by
+//!   mistake can still be found on the follower during the delay.
 //!
 //! ```text
-//!   log        17 x   18 y   19 x   20 z                  takes 2 ms, two workers
-//!   worker 1   [--17--][--19--]                           19 changes what 17 has changed: it waits for it
+//!   log        17 x   18 y   19 x   20 z                  each takes 2 ms; two workers
+//!   worker 1   [--17--][--19--]                           19 changes the same key as 17, so it waits
 //!   worker 2   [--18--][--20--]
-//!   shows in order        17, 18 | 19, 20                 as they are done: the same here; were 17 slow, 18 would show first
+//!   visible in log order  17, 18 | 19, 20                 same in completion order, unless 17 is slow
 //! ```
 //!
-//! All is planned when entries become durable: a [plan] says when each shows, and a timer does it. The work itself takes no time of the
-//! replica's other doings, as if workers had processors of their own.
+//! Entries are scheduled when they become durable. A [plan] records the time at which each entry
+//! becomes visible, and a timer applies the entry at that time. Applying entries does not slow down
+//! the replica's other work, as if the workers had their own processors.
 //!
-//! # What holds
+//! # Invariants
 //!
-//! - No entry shows before it is durable here, nor before its delay is over.
-//! - The position that a replica tells (and is asked for after a crash) is that before the first entry that is missing. Where later
-//!   ones show already, a crash repeats them: they are changes of whole values, and in their order.
-//! - Without a delay, all that is durable is applied before a replica that has restarted answers anybody. With one, it can't
-//!   know since when an entry is there, and waits for the whole delay again: it is never too early.
+//! - No entry becomes visible before it is durable on this replica, or before its delay has passed.
+//! - The applied position that a replica reports, and resumes from after a crash, is the one just
+//!   before the first unapplied entry. Later entries that were already visible are applied again
+//!   after a crash. This is safe because they replace whole values and are replayed in order.
+//! - Without a delay, a restarted replica applies all durable entries before it serves any request.
+//!   With a delay, it cannot know when an entry arrived, so it waits for the full delay again. An
+//!   entry is therefore never applied too early.
 //!
 //! # What real systems do
 //!
-//! MySQL: `replica_parallel_workers` (4), with dependencies found by the leader from the rows that transactions change
-//! (`binlog_transaction_dependency_tracking`), `replica_preserve_commit_order` (on since 8.0.27; Group Replication demands it), and
-//! `SOURCE_DELAY`. MongoDB: 16 writers for each batch, and readers see a batch as a whole; `secondaryDelaySecs`, for members that can't become
-//! the primary. PostgreSQL replays in one process, and has `recovery_min_apply_delay`. Their delays count from the commit at the leader by its
-//! clock, so that clocks that disagree make them longer or shorter; here entries carry no time, and it counts from when an entry is
-//! durable at the follower.
+//! MySQL has `replica_parallel_workers` (4), and the leader derives dependencies from the rows that
+//! transactions change (`binlog_transaction_dependency_tracking`). It also has
+//! `replica_preserve_commit_order` (enabled since 8.0.27, and required by Group Replication) and
+//! `SOURCE_DELAY`. MongoDB uses 16 writers per batch, and readers see each batch atomically. Its
+//! `secondaryDelaySecs` is for members that cannot become the primary. PostgreSQL replays in a
+//! single process, and has `recovery_min_apply_delay`. These systems measure the delay from the
+//! commit time on the leader's clock, so clock skew lengthens or shortens it. Here, entries have no
+//! timestamps, and the delay starts when an entry becomes durable on the follower.
 
 mod plan;
 
@@ -54,28 +63,31 @@ use plan::{Plan, Work};
 
 pub use super::options::{Apply, Order};
 
-/// No more entries than this are planned ahead; the others wait in the log.
+/// The maximum number of entries that are scheduled ahead. The rest wait in the log.
 const PLANNED_MAX: u64 = 4_096;
 
-/// No more groups of entries than this are told apart by when they became durable.
+/// The maximum number of groups of entries that each have their own record of when they became
+/// durable.
 const MARKS_MAX: usize = 65_536;
 
-/// What a follower keeps that does not apply at once.
+/// The state of a follower that does not apply entries immediately.
 #[derive(Clone, Debug)]
 pub(super) struct Applier {
     plan: Plan,
-    /// Since when the entries up to each of these may be applied but for the delay, the oldest first.
+    /// Log positions, oldest first. Each is paired with the earliest time at which the entries up
+    /// to that position could be applied if there were no delay.
     marks: VecDeque<(LogIndex, LocalInstant)>,
-    /// Up to here entries are planned.
+    /// The position up to which entries have been scheduled.
     planned: LogIndex,
-    /// Entries that show, though others that come before them do not.
+    /// The entries that became visible out of order, ahead of some earlier entries.
     early: BTreeSet<LogIndex>,
-    /// A timer is set for then.
+    /// The time for which a timer is set, if any.
     wakes_at: Option<LocalInstant>,
 }
 
 impl Applier {
-    /// Goes on from what is applied; `None` where there is nothing to plan.
+    /// Creates an applier that starts at the applied position, or returns `None` if entries are
+    /// applied immediately.
     pub(super) fn new(core: &Core) -> Option<Box<Self>> {
         let apply = core.config.settings.apply;
         let applier = || Self {
@@ -88,7 +100,8 @@ impl Applier {
         (!apply.is_at_once()).then(|| Box::new(applier()))
     }
 
-    /// More entries may be durable here, and acknowledged where that matters: they are planned, and what is due is shown.
+    /// Schedules entries that have become durable (and acknowledged, if that is required), and
+    /// applies those that are due.
     pub(super) fn go_on(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         let now = cx.clock();
         let to = core.may_apply_to();
@@ -97,28 +110,31 @@ impl Applier {
         }
         self.show(core, now, cx)?;
         self.plan_more(core, cx)?;
-        // What takes no time is due already.
+        // Newly scheduled entries that take no time to apply are due immediately.
         self.show(core, now, cx)?;
-        // What waits for long is read from the file when its time comes.
+        // Entries may wait a long time, so they are dropped from memory and read from the file when
+        // needed.
         core.log.forget_applied(core.log.durable());
         self.wake(now, cx);
         Ok(())
     }
 
-    /// The timer has fired.
+    /// Records that the timer has fired.
     pub(super) fn wakes(&mut self) {
         self.wakes_at = None;
     }
 
     fn mark(&mut self, to: LogIndex, now: LocalInstant) {
         if self.marks.len() == MARKS_MAX {
-            // The last ones are taken together, as if all of them had come now: they are late, and never early.
+            // Merge the last group into the new one, as if its entries had just arrived. They may
+            // be applied late, but never early.
             self.marks.pop_back();
         }
         self.marks.push_back((to, now));
     }
 
-    /// Gives entries to workers whose delay is over, or will be while they are planned.
+    /// Assigns waiting entries to workers, scheduling each to start only after its delay has
+    /// passed.
     fn plan_more(&mut self, core: &mut Core, cx: &mut Cx<'_>) -> Handled {
         let apply = core.config.settings.apply;
         while let Some((to, since)) = self.marks.front().copied() {
@@ -146,10 +162,10 @@ impl Applier {
         Ok(())
     }
 
-    /// Applies what is due.
+    /// Applies the entries that are due.
     fn show(&mut self, core: &mut Core, now: LocalInstant, cx: &mut Cx<'_>) -> Handled {
         let due = self.plan.take_due(now);
-        // What was rebuilt meanwhile may have it already.
+        // A rebuild of the state may already have applied these entries.
         let Some(last) = due
             .last()
             .copied()
@@ -161,7 +177,8 @@ impl Applier {
             Order::Log => core.state.apply_to(cx.disk(), &mut core.log, last)?,
             Order::Done => self.show_done(core, due, cx)?,
         }
-        // Who lags on purpose must not lose what it has applied: after a crash it would not have it for the whole delay.
+        // A delayed follower must not lose applied entries in a crash, because it would then have
+        // to wait for the full delay before reapplying them.
         let every = match core.config.settings.apply.delay {
             Span::ZERO => core.config.settings.checkpoint_every,
             _ => 1,
@@ -170,7 +187,8 @@ impl Applier {
         Ok(())
     }
 
-    /// Applies entries that are done, whether those before them are or not. The position goes on as far as none is missing.
+    /// Applies finished entries, whether or not the earlier entries have finished. The applied
+    /// position advances only as far as the first gap.
     fn show_done(&mut self, core: &mut Core, due: BTreeSet<LogIndex>, cx: &mut Cx<'_>) -> Handled {
         let mut whole = core.state.applied();
         while due.contains(&whole.next()) || self.early.contains(&whole.next()) {
@@ -188,7 +206,8 @@ impl Applier {
         Ok(())
     }
 
-    /// Sets a timer for what is due next, unless one is set that is no later.
+    /// Sets a timer for the next entry that is due, unless a timer is already set for that time or
+    /// earlier.
     fn wake(&mut self, now: LocalInstant, cx: &mut Cx<'_>) {
         let Some(next) = self.plan.next_due() else {
             return;
@@ -199,7 +218,7 @@ impl Applier {
         }
     }
 
-    /// One short line on what it is doing.
+    /// Returns a short, one-line description of the applier's status.
     pub(super) fn doing(&self, core: &Core) -> String {
         let late = core.log.durable().since(core.state.applied());
         let waiting = match late {
@@ -214,7 +233,7 @@ impl Applier {
     }
 }
 
-/// The entries after `after`, up to `to`: from memory, or from the file.
+/// Returns the entries after `after`, up to and including `to`, from memory or from the log file.
 fn entries(
     core: &mut Core,
     disk: &mut dyn Disk,
@@ -237,7 +256,7 @@ fn entries(
     Ok(found)
 }
 
-/// The key that a change is about; `None` where it is about many.
+/// Returns the key that a change affects, or `None` if it affects a range of keys.
 fn changed_key(change: &Change) -> Option<Bytes> {
     match change {
         Change::Put(key, _) | Change::Delete(key) => Some(key.clone()),

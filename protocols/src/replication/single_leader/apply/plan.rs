@@ -1,4 +1,4 @@
-//! Which worker makes which entry, and when it shows.
+//! The schedule that assigns entries to workers and determines when each becomes visible.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,29 +8,30 @@ use seedbed_sim::{LocalInstant, Span};
 use super::Order;
 use crate::replication::log::LogIndex;
 
-/// Keys that nobody changes any more are forgotten when there are so many more than entries.
+/// The allowed excess of tracked keys over pending entries. Once this is exceeded, keys with no
+/// pending change are discarded.
 const KEYS_SPARE: usize = 64;
 
-/// An entry to be made.
+/// An entry to be applied.
 #[derive(Clone, Debug)]
 pub(super) struct Work {
     pub(super) index: LogIndex,
-    /// The key that it changes; `None`: many.
+    /// The key that the entry changes, or `None` if it changes many keys.
     pub(super) key: Option<Bytes>,
-    /// Not before this.
+    /// The earliest time at which work on the entry may start.
     pub(super) from: LocalInstant,
-    /// How long it takes.
+    /// The time needed to apply the entry.
     pub(super) takes: Span,
 }
 
-/// When entries show that were given to workers.
+/// The times at which the entries assigned to workers become visible.
 #[derive(Clone, Debug)]
 pub(super) struct Plan {
-    /// When each worker has time.
+    /// The time at which each worker becomes free.
     free: Vec<LocalInstant>,
-    /// When the last change of each key shows.
+    /// The time at which the last change to each key becomes visible.
     keys: BTreeMap<Bytes, LocalInstant>,
-    /// When the latest of all shows.
+    /// The time by which all scheduled entries are visible.
     last: LocalInstant,
     due: BTreeSet<(LocalInstant, LogIndex)>,
 }
@@ -45,8 +46,10 @@ impl Plan {
         }
     }
 
-    /// Gives the next entry to the worker that has time first. It holds the worker until it shows: also while it is done and
-    /// waits for its turn. `keeps_apart` is false with a planted bug: then entries do not wait for others that change their key.
+    /// Assigns the next entry to the worker that becomes free first. The worker stays busy until
+    /// the entry is visible, including any time that the entry spends waiting for its turn.
+    /// `keeps_apart` is false only with a planted bug, in which case entries do not wait for other
+    /// entries that change the same key.
     pub(super) fn add(&mut self, work: Work, order: Order, keeps_apart: bool) {
         let free = self.free.iter().enumerate().min_by_key(|(_, free)| **free);
         let (worker, free) = free
@@ -70,23 +73,24 @@ impl Plan {
                 self.free[worker] = shows;
                 self.keys.insert(key, shows);
             }
-            // What comes after it may change any of its keys.
+            // Later entries may change any of the keys that this entry changes, so all workers must
+            // wait for this entry.
             None => self.free.fill(shows),
         }
         self.due.insert((shows, work.index));
     }
 
-    /// How many entries are planned and do not show yet.
+    /// Returns the number of entries that are scheduled but not yet visible.
     pub(super) fn len(&self) -> u64 {
         self.due.len() as u64
     }
 
-    /// When the next one shows.
+    /// Returns the time at which the next entry becomes visible.
     pub(super) fn next_due(&self) -> Option<LocalInstant> {
         self.due.first().map(|(at, _)| *at)
     }
 
-    /// Those that show by now.
+    /// Removes and returns the entries that are due to be visible by `now`.
     pub(super) fn take_due(&mut self, now: LocalInstant) -> BTreeSet<LogIndex> {
         let later = self.due.split_off(&(now, LogIndex(u64::MAX)));
         let due = std::mem::replace(&mut self.due, later);
@@ -105,7 +109,8 @@ mod tests {
         LocalInstant::from_millis(millis)
     }
 
-    /// When entries show that are all there at once: each a key and how long it takes.
+    /// Returns the times at which entries become visible if they all arrive at once. Each entry is
+    /// given as a key and a duration.
     fn shown(workers: u32, order: Order, work: &[(&str, u64)]) -> Vec<u64> {
         let mut plan = Plan::new(workers);
         for (index, (key, millis)) in (1..).zip(work) {
@@ -136,7 +141,8 @@ mod tests {
     fn two_workers_show_the_quick_one_first_unless_the_logs_order_is_kept() {
         let work = [("a", 5), ("b", 1), ("c", 1), ("d", 1)];
         assert_eq!(shown(2, Order::Done, &work), [5, 1, 2, 3]);
-        // Who is done early waits for their turn, and takes nothing else meanwhile.
+        // A worker that finishes early waits for its turn, and takes no other entry in the
+        // meantime.
         assert_eq!(shown(2, Order::Log, &work), [5, 5, 6, 6]);
     }
 

@@ -1,4 +1,5 @@
-//! What followers tell their leader: how far they are, and what they lack.
+//! The leader's handling of messages in which followers report their progress and request missing
+//! entries.
 
 use seedbed_sim::{Halt, NodeId};
 
@@ -14,7 +15,7 @@ use crate::replication::single_leader::replica_core::Core;
 use crate::replication::single_leader::{Cx, Handled};
 
 impl Replica {
-    /// A follower tells whom it follows something.
+    /// Handles a message from a follower to the replica that it follows.
     pub(in super::super) fn on_follower_message(
         &mut self,
         from: NodeId,
@@ -24,9 +25,9 @@ impl Replica {
         let core = &mut self.core;
         match &mut self.role {
             Role::Leader(leader) => leader.on_message(core, from, message, cx)?,
-            // It may have followers of its own.
+            // A follower may have followers of its own.
             Role::Follower(follower) => follower.relay.on_message(core, from, message, cx)?,
-            // It was meant for a leader that this replica was before.
+            // The message was meant for this replica when it was the leader.
             Role::Unled(_) => {}
         }
         self.hand_over_if_done(cx);
@@ -46,7 +47,8 @@ impl Leader {
             Message::AppendOk { durable } => self.on_append_ok(core, from, durable, cx),
             Message::Want { have } => self.on_want(core, from, have, cx),
             Message::CopyOk { of, parts } => self.on_copy_ok(core, (from, of, parts), cx),
-            // Of an earlier reign: what it speaks of may have been cut off since.
+            // The message is from an earlier leadership term, and the entries that it refers to may
+            // have been truncated since.
             Message::Reached { epoch, .. }
             | Message::Join { epoch, .. }
             | Message::WantCopy { epoch, .. }
@@ -65,7 +67,7 @@ impl Leader {
         }
     }
 
-    /// A follower's log is durable to here.
+    /// Handles a follower's report that its log is durable up to `durable`.
     fn on_append_ok(
         &mut self,
         core: &mut Core,
@@ -83,7 +85,7 @@ impl Leader {
         self.slots.reaches(core, from, durable);
         let Acknowledgement { wait, level, .. } = &core.config.acknowledgement;
         let counts = match follower.kind {
-            // What is durable there is all that it ever says.
+            // An external store only ever reports its durable position.
             FollowerKind::OutsideStore => true,
             FollowerKind::Own | FollowerKind::Guest => {
                 let comes_first = *level <= Level::Durable || core.config.applies_after_commit();
@@ -103,7 +105,8 @@ impl Leader {
         follower.ship(core, committed, cx)
     }
 
-    /// A follower says how its log ends. It is told to rewind to where the logs part, or shipped what comes next.
+    /// Handles a follower's report of where its log ends. The follower is either told to rewind to
+    /// the point where the logs diverge, or is sent the entries that follow.
     fn on_join(
         &mut self,
         core: &mut Core,
@@ -142,7 +145,7 @@ impl Leader {
         self.goes_on(core, from, have, cx)
     }
 
-    /// A follower has everything up to `index` at a level.
+    /// Handles a follower's report that all entries up to `index` have reached `level`.
     fn on_reached(
         &mut self,
         core: &mut Core,
@@ -167,7 +170,8 @@ impl Leader {
         Ok(())
     }
 
-    /// A follower says how much it has: it has booted, or it has missed something. Ships from there on.
+    /// Handles a follower's request for the entries after `have`, and resumes shipping from that
+    /// position. A follower sends this request after it boots or when it detects a gap.
     fn on_want(
         &mut self,
         core: &mut Core,
@@ -189,7 +193,8 @@ impl Leader {
         self.goes_on(core, from, have, cx)
     }
 
-    /// A follower wants a copy, or the rest of one. The log after it is kept from here on.
+    /// Handles a follower's request for a new copy, or for the rest of a partial copy. From this
+    /// point, the leader retains the log entries after the copy's position.
     fn on_want_copy(
         &mut self,
         core: &mut Core,
@@ -203,7 +208,7 @@ impl Leader {
         Ok(())
     }
 
-    /// So many parts of a copy have arrived at a follower.
+    /// Handles a follower's report of how many parts of a copy it has received.
     fn on_copy_ok(
         &mut self,
         core: &mut Core,
@@ -214,7 +219,7 @@ impl Leader {
         Ok(self.copies.on_arrived(core, (from, of, parts), cx)?)
     }
 
-    /// A follower has everything up to `have`, and no more: it is shipped what comes next.
+    /// Resumes shipping to a follower whose log ends at `have`.
     fn goes_on(
         &mut self,
         core: &mut Core,
@@ -244,7 +249,8 @@ impl Leader {
     }
 }
 
-/// The follower on a node, which gives a sign of life.
+/// Records that a message has arrived from the follower on `node`, and returns that follower's
+/// progress.
 fn heard<'a>(
     followers: &'a mut [FollowerProgress],
     node: NodeId,
@@ -255,11 +261,13 @@ fn heard<'a>(
     Some(follower)
 }
 
-/// A follower can't have what its leader has not: only durable entries are shipped, and they survive the leader's
-/// crashes. If one is ahead all the same, a disk has broken its promise, or somebody has mixed two clusters; going on
-/// would let the two logs differ for ever.
+/// Checks that a follower is not ahead of its leader. This should be impossible, because only
+/// durable entries are shipped and they survive a crash of the leader. If it happens, a disk has
+/// violated its durability guarantee or two clusters have been mixed up, and continuing would let
+/// the logs diverge permanently.
 fn check_not_ahead(core: &Core, follower: NodeId, its_end: LogIndex) -> Handled {
-    // What an elected leader has in its file and not synced may have reached a follower from the leader before it.
+    // An elected leader may have written, but not yet synced, entries that a follower has already
+    // received from the previous leader.
     let end = match core.is_member() {
         true => core.log.written(),
         false => core.log.durable(),

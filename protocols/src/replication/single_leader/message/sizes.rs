@@ -1,4 +1,4 @@
-//! What messages take on the wire.
+//! The sizes of messages on the wire.
 
 use seedbed_sim::Payload;
 
@@ -8,7 +8,8 @@ use crate::replication::vocabulary::{CALL_BYTES, ENVELOPE_BYTES, value_bytes};
 use crate::storage::Row;
 
 impl Payload for Message {
-    /// What a plain binary encoding would take. Values are at most 16 MiB and batches are bounded, so it fits.
+    /// Returns the size of the message in a simple binary encoding. The size fits in a `u32`,
+    /// because values are at most 16 MiB and batches are bounded.
     fn size_bytes(&self) -> u32 {
         ENVELOPE_BYTES
             + match self {

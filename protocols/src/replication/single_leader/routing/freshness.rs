@@ -1,4 +1,4 @@
-//! How out of date a follower may be, by what all replicas have said of themselves.
+//! Estimates a follower's maximum staleness from the positions that all replicas report.
 
 use std::collections::VecDeque;
 
@@ -6,16 +6,18 @@ use seedbed_sim::{LocalInstant, NodeId, Span};
 
 use crate::replication::log::LogIndex;
 
-/// So many answers of leaders are kept, the youngest.
+/// The maximum number of leader responses to keep. The most recent are kept.
 const MARKS_MAX: usize = 256;
 
-/// What the replicas of a group have said of how far they are. All times are when they were *asked*: what a replica had applied
-/// when it answered, it has had at least since its answer, and a leader had at least all that was acknowledged by then.
+/// The positions that a group's replicas have reported. Each position is recorded with the time at
+/// which the poll was *sent*. A replica already had the reported entries when it responded, and a
+/// leader's report covers at least every write acknowledged by then.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Freshness {
-    /// When a leader was asked, and how far it was; the youngest last.
+    /// The times at which a leader was polled and the positions that it reported, oldest first.
     marks: VecDeque<(LocalInstant, LogIndex)>,
-    /// When each replica was asked last, of what it has answered, and how far it was.
+    /// For each replica, the time of the latest poll that it has answered and the position that it
+    /// reported.
     reports: Vec<Report>,
 }
 
@@ -27,7 +29,7 @@ struct Report {
 }
 
 impl Freshness {
-    /// A replica has said how far it was after it was asked.
+    /// Records a replica's response to a poll that was sent at `asked_at`.
     pub(super) fn hear(
         &mut self,
         from: NodeId,
@@ -41,7 +43,7 @@ impl Freshness {
             applied,
         };
         match self.reports.iter_mut().find(|known| known.from == from) {
-            // The answer to a later question may come first.
+            // The response to a later poll may arrive first.
             Some(known) if known.asked_at > asked_at => {}
             Some(known) => *known = report,
             None => self.reports.push(report),
@@ -58,7 +60,7 @@ impl Freshness {
             .insert(self.marks.len() - later, (asked_at, applied));
     }
 
-    /// How out of date a replica can be at the most; `None` where nobody can say.
+    /// Returns an upper bound on a replica's staleness, or `None` if no bound is known.
     pub(super) fn age(&self, replica: NodeId, now: LocalInstant) -> Option<Span> {
         let report = self.reports.iter().find(|known| known.from == replica)?;
         let mut marks = self.marks.iter().rev();
@@ -103,7 +105,8 @@ mod tests {
         assert_eq!(freshness.age(FOLLOWER, ms(30)), Some(Span::from_millis(20)));
     }
 
-    /// A follower that hears nothing of its leader, and says so whenever it is asked, does not look fresh.
+    /// A follower that is cut off from its leader must not look fresh, even though it responds to
+    /// every poll.
     #[test]
     fn a_follower_that_is_cut_off_grows_old() {
         let mut freshness = Freshness::default();

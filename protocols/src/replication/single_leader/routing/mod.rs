@@ -1,68 +1,78 @@
-//! Where a client reads: the leader has everything, and followers have the past.
+//! Read routing, which chooses between the up-to-date leader and followers that may be stale.
 //!
-//! Writes go to the leader. Reads may go to followers, which is what one has them for; and what a reader then sees depends on
-//! how the follower is chosen (DDIA chapter 5, "Problems with Replication Lag"). A strategy is a choice of followers and a
-//! [`Guard`] that keeps some reads away from them, or makes them wait:
+//! Writes go to the leader. Reads may go to followers, which exist for that purpose. The data that
+//! a reader sees then depends on how the follower is chosen (DDIA chapter 5, "Problems with
+//! Replication Lag"). A strategy combines a way of choosing followers with a [`Guard`], which keeps
+//! some reads away from followers or makes those reads wait:
 //!
 //! ```text
-//!                   goes to a follower unless …            what that costs            what it promises
-//!   nothing         …                                      nothing                    nothing
-//!   own data        the key is the user's own              the leader serves these    a user sees their own writes of
-//!                                                                                     what only they change
-//!   after a write   the client wrote a while ago           the leader serves writers  a session sees its own writes, as
-//!                                                                                     long as followers lag by less
-//!   a cap on lag    no follower is known to be so fresh    a poll of each replica     no read is out of date by more
-//!                                                                                     than the cap when it begins
-//!   a token         the follower has not got so far, also  the wait, or a second way  a session sees its own writes, and
-//!                   after a while                                                     what it has seen stays
+//!   guard           a read goes to a follower unless …     cost                       guarantee
+//!   nothing         (no exceptions)                        none                       none
+//!   own data        the key belongs to the user            the leader serves these    users see their own writes to
+//!                                                                                     keys that only they change
+//!   after a write   the client wrote recently              the leader serves writers  a session sees its own writes if
+//!                                                                                     the lag is shorter than that period
+//!   a cap on lag    no follower is known to be fresh       polling each replica       when a read begins, its data is no
+//!                   enough                                                            staler than the cap
+//!   a token         the follower is still behind the       the wait, or a second      a session sees its own writes, and
+//!                   token after a wait                     request                    its reads never go back in time
 //! ```
 //!
-//! Followers are drawn anew for each read, or are *sticky*: a hash of the user chooses one. A sticky reader sees one history,
-//! which goes forward only, until its follower dies and it [moves on](Guarded::elsewhere_after) to the next, which may be further
-//! behind. Then only a token knows how far it had read.
+//! A follower is either chosen at random for each read or is *sticky*, meaning that it is chosen by
+//! a hash of the user. A sticky reader sees a single history that only moves forward, until its
+//! follower fails and the reader [moves on](Guarded::elsewhere_after) to the next follower, which
+//! may be further behind. Only a token can then preserve the position that the reader had reached.
 //!
-//! A read that goes to the leader says that it is for the leader. Where the leader may change, a replica that does not lead sends the
-//! client on, as it does with a write. A read for a follower, or for a replica that the user names, is answered by whoever is asked.
-//! (MongoDB's `primary` and `secondary` read preferences.)
+//! A read that is sent to the leader is marked as a leader read. If the leader can change, a
+//! replica that is not the leader redirects the client, as it does for a write. A read that is
+//! meant for a follower, or for a replica that the user names, is served by whichever replica
+//! receives it. Compare MongoDB's `primary` and `secondary` read preferences.
 //!
 //! # Tokens
 //!
-//! Each answer says how far the log was applied where it comes from, or where the write stands in it. The client keeps the
-//! furthest of these for each [group](super::Group) of replicas, and hands it in with its reads:
+//! Each response includes a log position: the replica's applied position for a read, or the
+//! position of the entry for a write. The client keeps the highest position for each
+//! [group](super::Group) of replicas, and sends it with its reads:
 //!
 //! ```text
 //!   client                    leader          follower (applied 16)
 //!     │ put x ───────────────►│                  │
 //!     │◄──── write-ok, entry 17                  │
-//!     │ get-after 17 ────────────────────────────►│ has not got so far: the read waits
+//!     │ get-after 17 ────────────────────────────►│ is behind, so the read waits
 //!     │                       ├── append 17 ─────►│ applied
-//!     │◄─────────────────────────────── get-ok, 17│             … or, when it has waited long enough:
+//!     │◄─────────────────────────────── get-ok, 17│             … or, if the wait times out:
 //!     │◄─────────────────────────────── behind, 16│
-//!     │ get-after 17 ────────►│                                 the leader has it
+//!     │ get-after 17 ────────►│                                 the leader has the entry
 //! ```
 //!
-//! (PostgreSQL compares `pg_last_wal_replay_lsn` with the position of a commit; MySQL has `WAIT_FOR_EXECUTED_GTID_SET`, and
-//! its proxies ask the source when that takes too long; MongoDB's causally consistent sessions send `afterClusterTime`.) A
-//! token is a place in the log and names no epoch. So it is good for as long as nothing acknowledged is cut off: an election
-//! that loses writes may put others into their places, and where the new log is shorter, reads wait until it has grown.
-//! A leader is asked with the token, too: one that was deposed and does not know it has not got so far.
+//! PostgreSQL compares `pg_last_wal_replay_lsn` with the position of a commit. MySQL has
+//! `WAIT_FOR_EXECUTED_GTID_SET`, and its proxies query the source if the wait takes too long.
+//! MongoDB's causally consistent sessions send `afterClusterTime`. Here, a token is a log position
+//! without an epoch, so it is valid only as long as no acknowledged entry is truncated. An election
+//! that loses writes may put other writes at their positions, and if the new log is shorter, reads
+//! wait until it has grown. Reads from a leader also carry the token, because a leader that is
+//! unaware of having been deposed will not have reached that position.
 //!
 //! # Tokens across groups
 //!
-//! With several groups a session may read an answer in one and not find the question in another. Where
-//! [`Settings::dependencies`](super::Settings::dependencies) says so, each value is stored with the [tokens](Tokens) of its writer:
-//! who reads it takes them over, and waits in the other groups for what the writer had seen. (COPS keeps such dependencies
-//! with each value; MongoDB gossips one logical time for all shards instead, and writes empty entries so that quiet ones keep
-//! up.) A delete carries none.
+//! With several groups, a session may read an answer in one group and not find the question in
+//! another. If [`Settings::dependencies`](super::Settings::dependencies) is enabled, each value is
+//! stored with its writer's [tokens](Tokens). A session that reads the value adopts those tokens,
+//! and its reads in other groups wait for the entries that the writer had seen. Deletes carry no
+//! tokens. (COPS stores such dependencies with each value. MongoDB instead gossips a single logical
+//! time across all shards, and writes empty entries so that idle shards keep up.)
 //!
 //! # A cap on lag
 //!
-//! A client can't know how far a follower lags now; it hears what the follower has said of itself, later. So it asks all
-//! replicas how far they are, again and again, and [reckons](freshness::Freshness) with the time at which it *asked*: a follower that has
-//! what the leader had by then is out of date by no more than has passed since. What is late only makes a follower look older than
-//! it is. (MongoDB's `maxStalenessSeconds` reckons with the times of writes that each member reports, and takes the interval
-//! of its reports on top. ProxySQL polls `Seconds_Behind_Source`, which is what the follower believes.)
-//! With elections, a deposed leader that still takes itself for one can mislead its clients for as long.
+//! A client cannot know a follower's current lag, because the follower's reports arrive with a
+//! delay. The client therefore polls all replicas for their positions, and
+//! [computes](freshness::Freshness) staleness from the time at which it *sent* each poll. If a
+//! follower has everything that the leader had at that time, it is stale by at most the time that
+//! has passed since. A late response can only make a follower look staler than it is. (MongoDB's
+//! `maxStalenessSeconds` uses the write times that each member reports, and adds the reporting
+//! interval. ProxySQL polls `Seconds_Behind_Source`, which is the follower's own estimate.) With
+//! elections, a deposed leader can mislead its clients for as long as it still believes that it is
+//! the leader.
 
 mod freshness;
 mod reader;

@@ -1,4 +1,4 @@
-//! What a client knows of one group of replicas, and whom it asks there.
+//! A client's view of one group of replicas, and its choice of which replica to contact.
 
 use bytes::Bytes;
 use seedbed_sim::{LocalInstant, NodeId, Stream};
@@ -8,18 +8,21 @@ use super::{Choice, Guard, Guarded};
 use crate::replication::log::LogIndex;
 use crate::replication::single_leader::config::{ClientConfig, Group};
 
-/// What a client knows of one group of replicas.
+/// A client's view of one group of replicas.
 #[derive(Clone, Debug)]
 pub(in super::super) struct Reader {
-    /// Whom it takes for the leader.
+    /// The replica that the client believes to be the leader.
     pub(in super::super) leader: NodeId,
-    /// Whom it has taken for the leader before, and left without an answer.
+    /// The replica that the client previously believed to be the leader, but abandoned because it
+    /// did not respond.
     left: Option<NodeId>,
-    /// Where it goes on when it has to leave the leader, too: with the one after this.
+    /// The client's position in the round-robin order of replicas. If the client also abandons the
+    /// current leader, it tries the next replica after this position.
     tried: NodeId,
-    /// How often its follower has kept it waiting, and it has moved on to the next.
+    /// The number of times that the client has moved on to the next follower after waiting too
+    /// long.
     moves: u64,
-    /// When it last heard that it has written something.
+    /// The time at which the client last received an acknowledgement of a write.
     wrote_at: Option<LocalInstant>,
     freshness: Freshness,
 }
@@ -36,7 +39,7 @@ impl Reader {
         }
     }
 
-    /// Which follower to ask for a key; `None`: the leader.
+    /// Returns the follower from which to read a key, or `None` to read from the leader.
     pub(in super::super) fn choose(
         &self,
         (config, group): (&ClientConfig, &Group),
@@ -69,7 +72,7 @@ impl Reader {
                 let count = allowed().count() as u64;
                 (count > 0).then(|| allowed().nth(random.below(count) as usize))?
             }
-            // Where the user's own follower may not be asked, the next one is.
+            // If the user's own follower is not allowed, the next allowed follower is used.
             Choice::Sticky => (count > 0).then(|| {
                 let own = config.sticky_hash.wrapping_add(self.moves) % count;
                 let (before, from_own_on) = group.followers.split_at(own as usize);
@@ -79,7 +82,7 @@ impl Reader {
         allowed.copied()
     }
 
-    /// Somebody says who leads.
+    /// Records a report of which replica is the leader.
     pub(in super::super) fn hears_of_leader(&mut self, leader: NodeId) {
         self.leader = leader;
         if self.left != Some(leader) {
@@ -87,8 +90,9 @@ impl Reader {
         }
     }
 
-    /// Who was taken for the leader is silent: the next replica in turn is asked. That one may not have noticed yet, and send the
-    /// client back where it came from; so its turn is over then, and the one after it comes next.
+    /// Abandons an unresponsive leader and tries the next replica in round-robin order. That
+    /// replica may not have noticed the failure yet, and may redirect the client back to the old
+    /// leader. In that case, the next attempt moves on to the following replica.
     pub(in super::super) fn leave_leader(&mut self, group: &Group) {
         let silent = self.leader;
         let next = group.after(self.tried);
@@ -100,17 +104,19 @@ impl Reader {
         (self.left, self.tried) = (Some(silent), self.leader);
     }
 
-    /// A follower has kept it waiting: a sticky reader asks the next one from here on.
+    /// Moves a sticky reader on to the next follower, after the current follower has kept it
+    /// waiting.
     pub(in super::super) fn move_on(&mut self) {
         self.moves += 1;
     }
 
-    /// It was told that it has written something.
+    /// Records that one of the client's writes has been acknowledged.
     pub(in super::super) fn wrote(&mut self, now: LocalInstant) {
         self.wrote_at = Some(now);
     }
 
-    /// A replica has said how far it was after it was asked, and whether it led.
+    /// Records a replica's response to a poll. The response gives the replica's applied position
+    /// and says whether it was the leader.
     pub(in super::super) fn hear_position(
         &mut self,
         from: NodeId,

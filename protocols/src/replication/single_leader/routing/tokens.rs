@@ -1,25 +1,25 @@
-//! How far a session has seen, for each group of replicas.
+//! Session tokens, which record the log position that a session has seen in each group of replicas.
 
 use bytes::Bytes;
 
 use crate::replication::log::LogIndex;
 
-/// Bytes of a position.
+/// The encoded size of a position, in bytes.
 const POSITION_BYTES: usize = 8;
-/// Bytes of the count of positions, at the end of a value.
+/// The encoded size, in bytes, of the position count at the end of a value.
 const COUNT_BYTES: usize = 2;
 
-/// The furthest place in the log of each group that a session has seen anything of, in the order of the groups.
+/// The highest log position that a session has seen in each group, in group order.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub struct Tokens(Vec<LogIndex>);
 
 impl Tokens {
-    /// How far it has seen the log of a group.
+    /// Returns the highest position seen in a group's log.
     pub fn of(&self, group: usize) -> LogIndex {
         self.0.get(group).copied().unwrap_or_default()
     }
 
-    /// It has seen the log of a group up to here.
+    /// Records that the session has seen a group's log up to `index`.
     pub fn see(&mut self, group: usize, index: LogIndex) {
         if index <= self.of(group) {
             return;
@@ -30,14 +30,15 @@ impl Tokens {
         self.0[group] = index;
     }
 
-    /// It has seen what another session had seen.
+    /// Merges in the positions that another session has seen.
     pub fn join(&mut self, other: &Self) {
         for (group, index) in other.0.iter().enumerate() {
             self.see(group, *index);
         }
     }
 
-    /// The value as it is stored by a writer that has seen so much: behind it come the positions and their count, little-endian.
+    /// Returns the stored form of a value written with these tokens. The value is followed by the
+    /// positions and then their count, all little-endian.
     pub fn wrap(&self, value: &Bytes) -> Bytes {
         let count = u16::try_from(self.0.len()).expect("a cluster has few groups");
         let wrapping_bytes = Self::wrapping_bytes(self.0.len());
@@ -50,21 +51,23 @@ impl Tokens {
         wrapped.into()
     }
 
-    /// Bytes they take on the wire.
+    /// Returns the size of the tokens on the wire, in bytes.
     pub(crate) fn size_bytes(&self) -> u32 {
         (self.0.len() * POSITION_BYTES + COUNT_BYTES) as u32
     }
 
-    /// How much longer a value becomes, at the most, where there are so many groups.
+    /// Returns the maximum number of bytes that wrapping adds to a value, for the given number of
+    /// groups.
     pub const fn wrapping_bytes(groups: usize) -> usize {
         groups * POSITION_BYTES + COUNT_BYTES
     }
 }
 
-/// A stored value as its writer gave it, and what the writer had seen.
+/// Splits a stored value into the original value and its writer's tokens.
 ///
 /// # Panics
-/// When it was not stored so: all clients of a cluster do, or none.
+/// Panics if the value was not stored with tokens. In a cluster, either all clients store tokens or
+/// none do.
 pub(crate) fn unwrapped(stored: &Bytes) -> (Bytes, Tokens) {
     let (rest, count) = stored
         .split_last_chunk::<COUNT_BYTES>()

@@ -1,4 +1,5 @@
-//! Followers that do not apply at once: what readers see meanwhile, and what a restart forgets.
+//! Tests of followers that do not apply entries immediately, covering what readers see in the
+//! meantime and what a restart loses.
 
 use bytes::Bytes;
 use seedbed_sim::{NodeId, Span};
@@ -25,7 +26,7 @@ impl Cluster {
         self.host.drain();
     }
 
-    /// Lets the follower apply what is due next; `false` when nothing is.
+    /// Lets the follower apply the next entries that are due. Returns `false` if there are none.
     fn applies(&mut self) -> bool {
         let fired = self
             .host
@@ -43,7 +44,8 @@ impl Cluster {
     }
 }
 
-/// What a follower that is an hour late has, after the mistake and a restart.
+/// Returns the value stored on a follower with a one-hour apply delay, after an operator has
+/// overwritten the value by mistake and the follower has restarted.
 fn after_the_mistake(planted: Planted) -> Option<u32> {
     let late = Apply {
         delay: Span::from_secs(3_600),
@@ -76,7 +78,8 @@ fn workers(order: Order) -> Apply {
     }
 }
 
-/// Whether a reader of a follower ever sees the second of two writes and not the first, which was there before it.
+/// Returns whether a client that reads from a follower ever sees the second of two writes without
+/// the first.
 fn sees_a_gap(order: Order) -> bool {
     let mut cluster = cluster(workers(order), Planted::Nothing);
     for round in 1..=10 {
@@ -98,7 +101,7 @@ fn readers_see_a_state_that_the_leader_had_unless_workers_show_what_they_are_don
     assert!(sees_a_gap(Order::Done));
 }
 
-/// What the follower has in the end of a key that was written 20 times.
+/// Returns the follower's final value for a key that was written 20 times.
 fn ends_with(planted: Planted) -> Option<u32> {
     let mut cluster = cluster(workers(Order::Done), planted);
     (1..=20).for_each(|value| cluster.puts("k", value));
@@ -112,7 +115,7 @@ fn workers_that_ignore_each_others_keys_make_replicas_diverge() {
     assert_ne!(ends_with(Planted::ApplyConflictsApart), Some(20));
 }
 
-/// What shows already is applied again after a crash, to the same end.
+/// Entries that were already visible are applied again after a crash, with the same result.
 #[test]
 fn a_crash_between_entries_that_show_out_of_order_repeats_them() {
     for fired in 0..20 {

@@ -1,5 +1,6 @@
-//! Groups whose leader an arbiter appoints: whatever is lost, delayed, repeated or crashed, an epoch has one leader; what followers
-//! have confirmed stays; and what a leader has acknowledged alone may go, openly.
+//! Tests of groups whose leader is appointed by an arbiter. Despite crashes and lost, delayed or
+//! duplicated messages, each epoch has one leader and writes confirmed by followers survive. Writes
+//! that a leader acknowledged without waiting for followers may be lost, but never silently.
 
 use std::sync::Arc;
 
@@ -22,11 +23,12 @@ fn appointed(setups: impl Strategy<Value = Setup>) -> impl Strategy<Value = Setu
     })
 }
 
-/// Leaders that wait for some followers, in all the ways there are, and never go on without them.
+/// Generates setups, covering every available mode, in which the leader waits for followers and
+/// never falls back to continuing without them.
 fn waiting() -> impl Strategy<Value = Setup> {
     (appointed(setup()), 0..5_u8, 1..4_usize).prop_map(|(setup, kind, count)| {
         let followers: Arc<[NodeId]> = (1..setup.members).map(NodeId).collect();
-        // Not all of them, where there are some to spare.
+        // Use only a subset of the followers, if there are enough.
         let some: Arc<[NodeId]> = followers.iter().copied().take(2).collect();
         let (all, few) = (count.min(followers.len()), count.min(some.len()));
         let wait = match kind {
@@ -72,7 +74,7 @@ proptest! {
     }
 }
 
-/// Arbiters that have a leader switched off which they take for dead.
+/// Generates setups in which the arbiter powers off a leader that it considers dead.
 fn shooting() -> impl Strategy<Value = Setup> {
     let power = prop::sample::select(vec![Power::Off, Power::Cycle]);
     (waiting(), power).prop_map(|(setup, power)| Setup {
@@ -102,14 +104,15 @@ fn appointing_another_before_the_old_leader_is_off_is_caught() {
     ));
 }
 
-/// The properties have teeth.
+/// Checks that the properties detect this planted bug.
 #[test]
 fn appointing_whoever_answers_first_is_caught() {
     let planted = Planted::AppointWhoAnswersFirst;
     assert!(is_caught(planted, waiting().boxed(), 0));
 }
 
-/// What is found when an arbiter crashes right after an appointment, which then takes long to arrive.
+/// Checks a run in which the arbiter crashes right after sending an appointment, which is then
+/// delayed for a long time.
 fn appoints_and_crashes(planted: Planted) -> Result<(), TestCaseError> {
     let setup = Setup {
         engine: EngineKind::Memory,
@@ -120,7 +123,8 @@ fn appoints_and_crashes(planted: Planted) -> Result<(), TestCaseError> {
     let (old, appointed) = (NodeId(0), NodeId(1));
     run.cluster.host.crash(old);
     run.depose(&[old, appointed]);
-    // The appointed one is asked again, and answers. The old leader may have come back, and is waited for, in vain.
+    // The arbiter polls the chosen replica again and gets a response. It also waits for the old
+    // leader, which may have restarted, but that wait times out.
     let is_due = |timer: &Timer| *timer == Timer::Arbiter;
     let late = loop {
         if run.cluster.host.in_flight.is_empty() {
@@ -168,12 +172,12 @@ impl Run {
         process.expect("it is up").status().role
     }
 
-    /// Lets everything happen but what goes to or from these nodes; that is lost.
+    /// Processes all events, dropping messages to and from the `cut_off` nodes.
     fn drain_without(&mut self, cut_off: &[NodeId]) {
         self.drain_but(|from, to| cut_off.contains(&from) || cut_off.contains(&to));
     }
 
-    /// Lets everything happen but what is lost on these ways.
+    /// Processes all events, dropping messages on the links that match `is_lost`.
     pub(super) fn drain_but(&mut self, is_lost: impl Fn(NodeId, NodeId) -> bool) {
         let host = &mut self.cluster.host;
         loop {
@@ -186,7 +190,7 @@ impl Run {
         }
     }
 
-    /// The arbiter hears nothing of the leader for too long.
+    /// Makes the arbiter time out waiting for the leader.
     fn depose(&mut self, cut_off: &[NodeId]) {
         self.cluster.host.wait(super::elections::TIMEOUT);
         let is_due = |timer: &Timer| *timer == Timer::Arbiter;
@@ -203,12 +207,13 @@ fn a_leader_that_is_cut_off_and_not_dead_leads_on_until_it_hears_of_the_new_epoc
     assert_eq!(run.leader(), Some(old));
     run.depose(&[old]);
     assert_eq!((run.role(old), run.role(new)), (Role::Leader, Role::Leader));
-    // Its client reaches it still, and is told that all is well.
+    // The old leader's client can still reach it, and its write is acknowledged.
     let write = run.cluster.put(client, "k", "v");
     run.drain_without(&[new, NodeId(2), ARBITER]);
     let outcome = run.cluster.outcome(write);
     assert!(matches!(outcome, Some(Outcome::Ok(_))), "{outcome:?}");
-    // Then its next sign of life reaches the arbiter, which knows better.
+    // The old leader's next heartbeat then reaches the arbiter, which knows that this leader has
+    // been deposed.
     run.settle();
     let leader = run.leader().expect("one leader");
     let is_rewound = |event: &Event<_>| matches!(event, Event::Noted { node, note: Note::Rewound { entries: 1, .. } } if *node == old);
@@ -217,7 +222,7 @@ fn a_leader_that_is_cut_off_and_not_dead_leads_on_until_it_hears_of_the_new_epoc
     run.check_end().unwrap();
 }
 
-/// A write that one follower has and the other has not, with which the leader crashes.
+/// Crashes the leader after a write has reached only one of its two followers.
 fn crashes_with_a_write_of_one_follower(choose: Choose) -> Vec<(Bytes, Bytes)> {
     let any = Acknowledgement {
         wait: Wait::Any(1, [NodeId(1), NodeId(2)].into()),
@@ -267,7 +272,8 @@ fn an_arbiter_that_reaches_a_minority_appoints_nobody() {
     run.check_end().unwrap();
 }
 
-/// Everybody was down, and people have started all of them. Those that had followed are the quicker ones to answer.
+/// All replicas were down and have been restarted by an operator. The former followers respond
+/// first.
 #[test]
 fn a_leader_that_has_come_back_before_anybody_could_be_chosen_is_waited_for() {
     let mut run = run(Acknowledgement::default(), Choose::Furthest);
@@ -305,7 +311,8 @@ fn a_new_leader_that_dies_at_once_is_followed_by_another() {
     run.depose(&[]);
     assert_eq!(run.role(NodeId(1)), Role::Leader);
     run.cluster.host.crash(NodeId(1));
-    // One of three is too few, and the old leader comes back. The one after it is waited for, in vain.
+    // One replica out of three is not enough to appoint a leader, so the old leader is restarted.
+    // The arbiter waits for the crashed successor until the timeout expires.
     run.depose(&[]);
     run.cluster.host.boot(NodeId(0));
     run.depose(&[]);

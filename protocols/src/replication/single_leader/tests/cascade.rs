@@ -1,4 +1,4 @@
-//! Followers that follow others.
+//! Tests of cascading replication, in which followers follow other followers.
 
 use seedbed_sim::{CrashPolicy, NodeId, Span};
 
@@ -12,7 +12,7 @@ const FIRST: NodeId = NodeId(1);
 const SECOND: NodeId = NodeId(2);
 const PATIENCE: Span = Span::from_millis(300);
 
-/// The second follower follows the first.
+/// Returns settings in which the second follower follows the first.
 fn settings(leave_after: Option<Span>) -> Settings {
     Settings {
         upstreams: vec![Upstream {
@@ -36,7 +36,7 @@ fn put_all(cluster: &mut Cluster, numbers: std::ops::Range<u32>) {
     }
 }
 
-/// Lets time pass, with all that replicas do by themselves meanwhile.
+/// Advances time, processing all the replicas' background activity.
 fn pass(cluster: &mut Cluster, span: Span) {
     let end = cluster.host.now + span;
     loop {
@@ -54,7 +54,7 @@ fn pass(cluster: &mut Cluster, span: Span) {
     cluster.host.now = cluster.host.now.max(end);
 }
 
-/// How many batches of entries one replica has shipped to another.
+/// Returns the number of batches of entries that one replica has shipped to another.
 fn shipped(cluster: &Cluster, by: NodeId, to_whom: NodeId) -> usize {
     let events = cluster.host.events.iter();
     let shipped = events.filter(|event| {
@@ -83,7 +83,7 @@ fn the_leader_ships_once_and_its_follower_ships_on_what_is_durable() {
     while !cluster.host.in_flight.is_empty() {
         cluster.host.deliver(0);
     }
-    // It is written at the first follower, and not durable.
+    // The entry has been written at the first follower, but is not durable yet.
     assert_eq!(cluster.positions(FIRST).written, 1);
     assert_eq!(shipped(&cluster, FIRST, SECOND), 0);
     cluster.host.drain();
@@ -117,7 +117,8 @@ fn who_is_told_to_leave_follows_the_leader_while_its_upstream_is_silent_and_goes
     assert_eq!(cluster.positions(SECOND).written, 10);
     put_all(&mut cluster, 10..15);
     assert_eq!(cluster.positions(SECOND).written, 15);
-    // The first comes back and is behind for a while: nobody asks it before it has caught up.
+    // The first follower restarts and lags for a while. No replica follows it until it has caught
+    // up.
     cluster.host.boot(FIRST);
     pass(&mut cluster, PATIENCE.saturating_mul(2));
     let by_leader = shipped(&cluster, LEADER, SECOND);

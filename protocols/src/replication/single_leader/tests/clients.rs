@@ -1,4 +1,4 @@
-//! What clients make of answers.
+//! Tests of how clients interpret responses.
 
 use seedbed_sim::{Outcome, Reason, Span};
 
@@ -7,7 +7,7 @@ use super::cluster::{Cluster, LEADER};
 use crate::replication::harness::InFlight;
 use crate::storage::EngineKind;
 
-/// How a write ends that is refused, when it was sent once, or once more.
+/// Returns the outcome of a rejected write that was sent either once or twice.
 fn refused(is_repeated: bool) -> Option<Outcome<crate::kv::Reply>> {
     let settings = Settings {
         retry_after: Some(Span::from_millis(100)),

@@ -1,4 +1,4 @@
-//! A cluster under the hand-driven host, and what tests ask about it.
+//! A cluster running in the manual test harness, with helpers for inspecting it.
 
 use std::ops::ControlFlow;
 use std::sync::Arc;
@@ -16,7 +16,7 @@ use crate::storage::{Change, EngineKind};
 
 pub(super) const LEADER: NodeId = NodeId(0);
 
-/// Three replicas (n0 leads), their arbiter if they have one, and their clients.
+/// A test cluster of three replicas led by n0, an optional arbiter, and clients.
 #[derive(Clone)]
 pub(super) struct Cluster {
     pub(super) host: Harness<Node>,
@@ -24,16 +24,17 @@ pub(super) struct Cluster {
     first_client: u32,
 }
 
-/// What a replica's contents are.
+/// The key-value contents of a replica.
 pub(super) type Contents = Vec<(Bytes, Bytes)>;
 
 impl Cluster {
-    /// All of it, booted, and come to rest. Crashes drop what is not durable.
+    /// Creates a cluster, boots it and runs it until it is idle. Crashes drop any data that is not
+    /// durable.
     pub(super) fn new(settings: &Settings, engine: EngineKind, clients: &[Routing]) -> Self {
         Self::crashing(settings, engine, clients, CrashPolicy::Drop)
     }
 
-    /// The same, where crashes leave what the policy says.
+    /// Creates an idle cluster in which crashes follow the given policy.
     pub(super) fn crashing(
         settings: &Settings,
         engine: EngineKind,
@@ -44,7 +45,7 @@ impl Cluster {
         Self::on(settings, &engines, clients, crash)
     }
 
-    /// Three replicas with an engine each, and a client that reads at the leader.
+    /// Creates three replicas, each with the given engine, and a client that reads from the leader.
     pub(super) fn mixed(settings: &Settings, engines: [EngineKind; 3], crash: CrashPolicy) -> Self {
         Self::on(settings, &engines, &[Routing::Leader], crash)
     }
@@ -60,17 +61,17 @@ impl Cluster {
         let mut configs: Vec<_> = configs.collect();
         configs.extend(settings.arbitration.map(|_| settings.arbiter()));
         let first_client = configs.len() as u32;
-        // Where somebody shares tokens, their store comes last, after an outside store.
+        // If any client shares tokens, the token store is the last node, after any external store.
         let outside_count = u32::from(settings.outside.is_some());
         let token_store = NodeId(first_client + clients.len() as u32 + outside_count);
-        // All clients are devices of one user.
+        // All clients are devices of the same user.
         let client = |routing: &Routing| {
             let groups = Arc::from([settings.group(Bytes::new())]);
             let user = (Bytes::from_static(b"u"), 0);
             Config::Client(settings.client_of(groups, *routing, Some(token_store), user))
         };
         configs.extend(clients.iter().map(client));
-        // An outside store comes after them.
+        // The external store, if any, comes after the clients.
         configs.extend(settings.outside.map(|_| settings.outside_store()));
         if clients.iter().any(|routing| routing.is_shared()) {
             let groups = Arc::from([settings.group(Bytes::new())]);
@@ -118,7 +119,7 @@ impl Cluster {
         self.ask(client, Operation::Put { key, value }, None)
     }
 
-    /// Asks for a key's value and lets everything happen; what came of it.
+    /// Reads a key, processes all events, and returns the value.
     pub(super) fn get(&mut self, client: NodeId, key: &str) -> Option<Bytes> {
         let key = Bytes::copy_from_slice(key.as_bytes());
         let id = self.ask(client, Operation::Get { key }, None);
@@ -129,7 +130,7 @@ impl Cluster {
         }
     }
 
-    /// How a request ended, if it has.
+    /// Returns the outcome of a request, or `None` if it has not completed.
     pub(super) fn outcome(&self, request: RequestId) -> Option<Outcome<Reply>> {
         self.host.events.iter().find_map(|event| match event {
             Event::Replied { id, outcome, .. } if *id == request => Some(outcome.clone()),
@@ -149,14 +150,14 @@ impl Cluster {
         process.positions().expect("it is a replica")
     }
 
-    /// A copy of a node, for reading its disk: reading kills nobody.
+    /// Returns a copy of a node whose disk can be read without triggering an injected crash.
     fn readable(&self, id: NodeId) -> HostedNode<Node> {
         let mut node = self.host.node(id).clone();
         node.disk.disarm_crash();
         node
     }
 
-    /// What a replica that is up has in its log files, durable or not.
+    /// Returns the entries in a running replica's log files, whether or not they are durable.
     pub(super) fn log(&self, id: NodeId) -> Vec<Entry> {
         let mut node = self.readable(id);
         let Some(Node::Replica(replica)) = &mut node.process else {
@@ -173,13 +174,14 @@ impl Cluster {
         entries
     }
 
-    /// What a replica that is up has parked.
+    /// Returns the writes that a running replica has parked (set aside before truncating them from
+    /// its log).
     pub(super) fn parked(&self, id: NodeId) -> Vec<ParkedWrite> {
         let process = self.host.node(id).process.as_ref().expect("it is up");
         process.log().expect("it is a replica").parked
     }
 
-    /// The last entry that is gone from the log of a replica that is up.
+    /// Returns the index of the last entry that a running replica has discarded from its log.
     pub(super) fn before(&self, id: NodeId) -> LogIndex {
         match &self.host.node(id).process {
             Some(Node::Replica(replica)) => replica.core.log.before().index,
@@ -187,14 +189,15 @@ impl Cluster {
         }
     }
 
-    /// What a replica that is up holds.
+    /// Returns the key-value contents of a running replica.
     pub(super) fn contents(&self, id: NodeId) -> Contents {
         let mut node = self.readable(id);
         let process = node.process.as_mut().expect("it is up");
         process.contents(&mut node.disk).expect("it is a replica")
     }
 
-    /// Boots what is down, and lets everything happen until the leader has nothing more to tell.
+    /// Boots any nodes that are down, and processes events until the leader has nothing more to
+    /// send.
     pub(super) fn settle(&mut self) {
         for id in self.host.ids() {
             if !self.host.is_up(id) {
@@ -202,11 +205,13 @@ impl Cluster {
             }
         }
         self.host.drain();
-        // At the first heartbeat a follower may have been sent something just before; at the second it has not. Then
-        // what was lost shows, is asked for, and comes. A follower that had asked before waits, and asks again later.
+        // The first heartbeat may skip a follower that was just sent a message, but the second does
+        // not. The follower then detects any lost entries, requests them and receives them. If it
+        // has already requested those entries, it waits before repeating the request.
         for _ in 0..3 {
             self.host.wait(Settings::default().ask_again_after);
-            // Who counts only while it is connected has been silent for too long by now, and is heard again before the next.
+            // After the wait, the followers appear to be disconnected, which matters in modes that
+            // count only connected followers. These heartbeats let the leader hear from them again.
             for _ in 0..3 {
                 let is_heartbeat = |timer: &Timer| *timer == Timer::Heartbeat;
                 assert!(self.host.fire(LEADER, is_heartbeat), "the leader is up");
@@ -216,7 +221,7 @@ impl Cluster {
     }
 }
 
-/// Who has to answer a read, if not anybody.
+/// Returns the suffix used to mark leader-only reads.
 fn leading(read: &Message) -> &'static str {
     match read.is_for_leader() {
         true => " from the leader",
@@ -224,7 +229,7 @@ fn leading(read: &Message) -> &'static str {
     }
 }
 
-/// One line on a message, for scripts.
+/// Returns a one-line description of a message, for the output of golden scripts.
 pub(super) fn described(message: &Message) -> String {
     let text = |bytes: &[u8]| bytes.escape_ascii().to_string();
     match message {

@@ -1,4 +1,5 @@
-//! Logs that are cut at their front, and replicas that take a copy since no log can bring them up.
+//! Tests of discarding old log entries, and of replicas that need a full copy because they cannot
+//! catch up from any log.
 
 use seedbed_sim::{CrashPolicy, NodeId, Span};
 
@@ -22,7 +23,8 @@ const ENGINES: [EngineKind; 4] = [
     EngineKind::BTree,
 ];
 
-/// Two or three entries fill a file of the log, and a few rows a part of a copy.
+/// Returns settings in which a log file holds two or three entries, and each part of a copy holds a
+/// few rows.
 fn settings(keep: Keep) -> Settings {
     Settings {
         retention: Retention {
@@ -39,7 +41,7 @@ fn settings(keep: Keep) -> Settings {
 }
 
 fn cluster(settings: &Settings, engine: EngineKind) -> Cluster {
-    // The leader's engine has to be one that keeps something, or it needs all of its log.
+    // The leader needs a persistent engine, or it would have to keep its entire log.
     let mut cluster = Cluster::mixed(
         settings,
         [EngineKind::Log, engine, engine],
@@ -61,7 +63,7 @@ fn is_heartbeat(timer: &Timer) -> bool {
     *timer == Timer::Heartbeat
 }
 
-/// Writes some keys again and again, and lets everything happen after each.
+/// Repeatedly writes a small set of keys, processing all events after each write.
 fn put_all(cluster: &mut Cluster, numbers: std::ops::Range<u32>) {
     let client = cluster.client(0);
     for number in numbers {
@@ -83,7 +85,7 @@ fn log_status(cluster: &Cluster, id: NodeId) -> Retained {
     process.retained().expect("it is a replica")
 }
 
-/// What a replica makes of a call of the client.
+/// Returns how a replica classifies the client's call with the given number.
 fn standing(cluster: &Cluster, id: NodeId, number: u64) -> Standing {
     let Some(Node::Replica(replica)) = &cluster.host.node(id).process else {
         panic!("{id} is no replica that is up");
@@ -115,7 +117,8 @@ fn a_follower_that_was_away_for_too_long_takes_a_copy() {
         assert_alike(&cluster, engine.name());
         assert_eq!(log_status(&cluster, FOLLOWER).copies_taken, 1, "{engine}");
         assert_eq!(log_status(&cluster, OTHER).copies_taken, 0, "{engine}");
-        // With the rows came what each client had done, so that a retry would be told from a new call.
+        // The copy includes each client's last call, so that a retry can be distinguished from a
+        // new call.
         for id in [FOLLOWER, OTHER] {
             let last = Standing::Repeated(LogIndex(40));
             assert_eq!(standing(&cluster, id, 40), last, "{engine}: {id}");
@@ -125,7 +128,7 @@ fn a_follower_that_was_away_for_too_long_takes_a_copy() {
                 "{engine}: {id}"
             );
         }
-        // It goes on from there, also after a crash.
+        // The follower continues from the copy, even after a crash.
         put_all(&mut cluster, 40..50);
         cluster.host.crash(FOLLOWER);
         put_all(&mut cluster, 50..52);
@@ -144,7 +147,8 @@ fn a_replica_whose_disk_was_replaced_takes_a_copy() {
     assert_eq!(log_status(&cluster, FOLLOWER).copies_taken, 1);
 }
 
-/// Down, and behind what its leader's log has; up again, and asked for a copy.
+/// Returns a cluster in which a follower has crashed, fallen behind the start of the leader's log,
+/// restarted and requested a copy.
 fn wants_copy(settings: &Settings, engine: EngineKind) -> Cluster {
     let mut cluster = cluster(settings, engine);
     cluster.host.crash(FOLLOWER);
@@ -157,7 +161,7 @@ fn wants_copy(settings: &Settings, engine: EngineKind) -> Cluster {
     cluster
 }
 
-/// Delivers everything up to the first such message, which stays in flight.
+/// Delivers messages until one matches `is_it`, and leaves that message in flight.
 fn deliver_until(cluster: &mut Cluster, is_it: impl Fn(&Message) -> bool) {
     for _ in 0..10_000 {
         match cluster.host.in_flight.first() {
@@ -183,7 +187,7 @@ fn writes_go_on_while_a_copy_is_made_and_it_holds_none_of_them() {
     let mut cluster = wants_copy(&settings(Keep::Entries(5)), EngineKind::Log);
     deliver_until(&mut cluster, is_part);
     let at = cluster.positions(LEADER).applied;
-    // Each part arrives after a few more writes.
+    // A few more writes are made before each part of the copy arrives.
     for number in 40..60 {
         let client = cluster.client(0);
         cluster.put(client, &format!("k{}", number % 7), &format!("v{number}"));
@@ -201,7 +205,8 @@ fn writes_go_on_while_a_copy_is_made_and_it_holds_none_of_them() {
     assert_alike(&cluster, "in the end");
 }
 
-/// The log after a copy is kept, or the copy would be of no use when it is there.
+/// The log entries after a copy's position must be retained, or the copy would be useless by the
+/// time it arrived.
 #[test]
 fn the_log_after_a_copy_is_kept_until_it_has_arrived_or_nobody_asks() {
     let mut cluster = wants_copy(&settings(Keep::Entries(0)), EngineKind::Log);
@@ -237,8 +242,9 @@ fn a_copy_goes_on_where_a_crash_has_interrupted_it() {
     assert_alike(&cluster, "in the end");
 }
 
-/// Whatever operation of its disk is its last while it takes a copy, in whatever state that leaves the disk: the follower comes up, and
-/// has everything in the end. How many crashes there were, or why one did not come up.
+/// Crashes the follower at each disk operation while it receives a copy, and checks that it
+/// restarts and catches up from the resulting disk state. Returns the number of crashes, or the
+/// reason why a restart failed.
 fn survives_crashes(
     planted: Planted,
     engine: EngineKind,
@@ -293,7 +299,8 @@ fn a_half_copy_that_is_forgotten_is_no_replica() {
     assert!(why.contains("the log begins at"), "{why}");
 }
 
-/// Whether a follower that has taken a copy while keys were added holds something else than its leader in the end.
+/// Returns whether a follower that received a copy while keys were being added ends up with
+/// different contents from its leader.
 fn diverges(settings: &Settings) -> bool {
     let mut cluster = wants_copy(settings, EngineKind::Log);
     let client = cluster.client(0);
@@ -303,7 +310,7 @@ fn diverges(settings: &Settings) -> bool {
             break;
         }
         cluster.host.deliver(0);
-        // It stands before all other keys: those are being copied already.
+        // The new key sorts before all the other keys, which are already being copied.
         cluster.put(client, &format!("a{number:02}"), "v");
         let write = cluster.host.in_flight.len() - 1;
         cluster.host.deliver(write);
@@ -354,7 +361,7 @@ fn a_slot_holds_the_log_for_a_follower_that_is_down() {
     assert!(log_status(&cluster, LEADER).entries < 20, "let go of");
 }
 
-/// A leader that restarts does not know how far its followers are.
+/// A restarted leader does not know its followers' positions.
 #[test]
 fn a_slot_is_held_across_a_restart_of_the_leader() {
     let uncapped = Keep::Slots {
@@ -397,7 +404,7 @@ fn a_capped_slot_is_lost_and_its_follower_takes_a_copy() {
     assert_eq!(after, SlotState::Reserved);
 }
 
-/// Whether a leader comes up after a crash that its engine has survived in part.
+/// Returns whether a leader can restart after a crash in which its engine lost some of its data.
 fn comes_up(planted: Planted) -> bool {
     let settings = Settings {
         planted,
@@ -417,8 +424,8 @@ fn dropping_what_the_engine_may_lose_keeps_a_replica_from_coming_up() {
     assert!(comes_up(Planted::Nothing));
 }
 
-/// A member that was away takes a copy of the elected leader's state, and is elected itself: it knows from which epoch its log
-/// goes on.
+/// A member that was down receives a copy of the elected leader's state, and is then elected
+/// itself. It must know the epoch of the entry after which its log continues.
 #[test]
 fn a_member_takes_a_copy_and_leads_with_it() {
     let settings = Settings {
@@ -440,7 +447,7 @@ fn a_member_takes_a_copy_and_leads_with_it() {
     }
     assert_alike(&cluster, "caught up");
     assert_eq!(log_status(&cluster, FOLLOWER).copies_taken, 1);
-    // The leader is silent; it stands, and is voted for.
+    // The leader stops responding, so the follower stands for election and wins.
     cluster.host.crash(LEADER);
     cluster.host.wait(Span::from_secs(1));
     cluster.host.events.clear();

@@ -1,5 +1,5 @@
-//! What holds whatever happens where logs are cut: followers that fall behind, crash anywhere or lose their disks end like their
-//! leader, which has lost nothing.
+//! Properties that must hold when old log entries are discarded. Followers that fall behind, crash
+//! at any point or lose their disks converge with their leader, and the leader loses nothing.
 
 use std::collections::BTreeMap;
 
@@ -13,10 +13,10 @@ use crate::replication::harness::{Event, is_broken};
 use crate::replication::log::Limit;
 use crate::storage::EngineKind;
 
-/// What happens next. Numbers choose among what there is, modulo how much that is.
+/// One step of a random run. Each number selects one of the available options, modulo their count.
 #[derive(Clone, Debug)]
 enum Step {
-    /// Writes a key of its own, and one that is written again and again.
+    /// Writes a unique key, and a key that is written repeatedly.
     Put(u8),
     DeliverOldest,
     Deliver(u8),
@@ -30,7 +30,7 @@ enum Step {
         node: u8,
         operation: u8,
     },
-    /// A follower gets an empty disk.
+    /// Replaces a follower's disk with an empty one.
     Replace(u8),
     Boot,
     Drain,
@@ -199,7 +199,7 @@ impl Run {
         Ok(())
     }
 
-    /// Everything comes up, and time passes until the leader has nothing more to tell.
+    /// Boots all nodes and advances time until the leader has nothing more to send.
     fn settle(&mut self) {
         for id in self.cluster.host.ids() {
             self.cluster.host.node_mut(id).disk.disarm_crash();
@@ -267,7 +267,7 @@ proptest! {
     }
 }
 
-/// The properties have teeth.
+/// Checks that the properties detect each planted bug.
 #[test]
 fn planted_bugs_in_copies_and_cut_logs_are_caught() {
     for (planted, first) in [

@@ -1,4 +1,5 @@
-//! Disks that fail, rot and lie: a replica stops itself rather than acknowledge, or answer with, what it can't stand for.
+//! Tests of disks that fail, corrupt data or falsely report success. A replica halts rather than
+//! acknowledge or return data that it cannot guarantee.
 
 use bytes::Bytes;
 use seedbed_sim::{
@@ -13,7 +14,7 @@ use crate::storage::EngineKind;
 const FAULT: FaultId = FaultId(1);
 
 fn cluster() -> Cluster {
-    // The engine is made durable after every second write.
+    // The engine is synced after every second write.
     let settings = Settings {
         checkpoint_every: 2,
         ..Settings::new(3)
@@ -35,7 +36,7 @@ fn end(cluster: &mut Cluster, node: NodeId) {
     cluster.host.node_mut(node).disk.end_fault(FAULT);
 }
 
-/// Writes, and lets everything happen.
+/// Writes a key and processes all events.
 fn put(cluster: &mut Cluster, key: &str, value: &str) -> RequestId {
     let client = cluster.client(0);
     let write = cluster.put(client, key, value);
@@ -47,7 +48,7 @@ fn is_acknowledged(cluster: &Cluster, write: RequestId) -> bool {
     matches!(cluster.outcome(write), Some(Outcome::Ok(_)))
 }
 
-/// Why the replicas that stopped themselves did.
+/// Returns the reasons for which replicas have halted.
 fn halts(cluster: &Cluster) -> Vec<String> {
     cluster.halts().map(ToString::to_string).collect()
 }
@@ -70,7 +71,8 @@ fn a_leader_whose_sync_fails_stops_and_does_not_acknowledge() {
         "{:?}",
         halts(&cluster)
     );
-    // The sync would succeed now, and mean nothing. What is not acknowledged is nowhere.
+    // A retried sync would now succeed, but would guarantee nothing. No replica has the
+    // unacknowledged write.
     cluster.host.boot(LEADER);
     cluster.settle();
     assert!(is_acknowledged(&cluster, before));
@@ -80,7 +82,8 @@ fn a_leader_whose_sync_fails_stops_and_does_not_acknowledge() {
     }
 }
 
-/// What would happen if it tried again, which is why it must not: the second sync succeeds, and the write is gone.
+/// The follower must not retry the sync, because the retry would succeed even though the write is
+/// lost.
 #[test]
 fn a_follower_whose_sync_fails_stops_and_its_leader_sends_again_what_is_gone() {
     let mut cluster = cluster();
@@ -114,7 +117,7 @@ fn a_leader_whose_engine_cannot_sync_stops_and_has_lost_nothing() {
     assert!(acknowledged[0]);
     cluster.host.boot(LEADER);
     cluster.settle();
-    // The log has them all, and the engine is made again from it.
+    // The log contains all the writes, and the engine is rebuilt from it.
     assert_eq!(cluster.contents(LEADER).len(), 2);
 }
 
@@ -139,7 +142,8 @@ fn a_leader_that_cannot_write_stops_and_does_not_acknowledge() {
     }
 }
 
-/// The first client may be waiting for its answer still.
+/// Writes another key and returns the number of keys on the leader. The write uses the second
+/// client, because the first may still be waiting for a response.
 fn put_and_count(cluster: &mut Cluster) -> usize {
     let client = cluster.client(1);
     let write = cluster.put(client, "afterwards", "3");
@@ -148,7 +152,8 @@ fn put_and_count(cluster: &mut Cluster) -> usize {
     cluster.contents(LEADER).len()
 }
 
-/// What its engine lacks has no room either. It stays down, and loses nothing.
+/// When the replica restarts, the disk still has no room for the entries that the engine is
+/// missing. The replica stays down, but loses nothing.
 #[test]
 fn a_replica_on_a_full_disk_comes_back_when_there_is_room() {
     let mut cluster = cluster();
@@ -194,7 +199,8 @@ fn a_replica_that_cannot_read_stops_instead_of_answering() {
     );
 }
 
-/// Wherever a bit rots in the engine's file, a read is right or the replica stops: never a wrong answer.
+/// Whichever bit of the engine's file is corrupted, a read either returns the correct value or
+/// halts the replica.
 #[test]
 fn rot_is_found_and_never_read() {
     let mut writes = cluster();
@@ -228,7 +234,8 @@ fn rot_is_found_and_never_read() {
     );
 }
 
-/// Rot is met again at the next start: the replica refuses to come up on a log that is not the one it wrote.
+/// The corruption is detected again on restart, and the replica refuses to start with a log that
+/// differs from the one it wrote.
 #[test]
 fn a_replica_does_not_come_up_on_a_rotten_log() {
     let mut cluster = cluster();
@@ -250,7 +257,8 @@ fn a_replica_does_not_come_up_on_a_rotten_log() {
     );
 }
 
-/// Nobody can defend against it alone: this is what the durability check is for.
+/// No replica can protect itself against a disk that falsely reports a sync. The durability check
+/// exists to detect the resulting loss.
 #[test]
 fn a_lying_disk_loses_what_was_acknowledged() {
     let mut cluster = cluster();

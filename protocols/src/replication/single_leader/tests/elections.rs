@@ -1,5 +1,6 @@
-//! Groups that elect their leader: whatever is lost, delayed, repeated or crashed, an epoch has one leader, what a majority
-//! has acknowledged stays, and in the end all replicas hold the same.
+//! Tests of groups that elect their leader. Despite crashes and lost, delayed or duplicated
+//! messages, each epoch has one leader, writes acknowledged by a majority survive, and all replicas
+//! eventually converge.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +22,7 @@ use crate::storage::{Change, EngineKind};
 
 pub(super) const TIMEOUT: Span = Span::from_millis(200);
 
-/// What happens next. Numbers choose among what there is, modulo how much that is.
+/// One step of a random run. Each number selects one of the available options, modulo their count.
 #[derive(Clone, Debug)]
 pub(super) enum Step {
     Put {
@@ -37,9 +38,9 @@ pub(super) enum Step {
     Repeat(u8),
     Drop(u8),
     Sync(u8),
-    /// The timer of a node that is due first.
+    /// Fires the earliest timer of one node.
     Timer(u8),
-    /// The timer of all that is due first.
+    /// Fires the earliest timer of any node.
     NextTimer,
     Crash(u8),
     Arm {
@@ -74,20 +75,21 @@ pub(super) struct Setup {
     pub(super) engine: EngineKind,
     pub(super) acknowledgement: Acknowledgement,
     pub(super) crash: CrashPolicy,
-    /// Whom an arbiter appoints; `None`: the members elect their leader.
+    /// The arbiter's rule for choosing a leader, or `None` if the members elect their leader.
     pub(super) arbiter: Option<Choose>,
-    /// What an arbiter does with the power of a leader that it takes for dead.
+    /// The power action that the arbiter takes against a leader that it considers dead.
     pub(super) stonith: Option<Power>,
     pub(super) reads: Reads,
-    /// Must not lead.
+    /// A replica that must never become the leader.
     pub(super) never_leads: Option<NodeId>,
-    /// Members ask first whether they could win.
+    /// Whether members check that they could win before starting an election.
     pub(super) pre_vote: bool,
-    /// The leader writes to an outside store, which refuses who leads no more.
+    /// Whether the leader writes to an external store, which rejects writes from deposed leaders.
     pub(super) has_outside_store: bool,
 }
 
-/// Acknowledgements by a majority: what elections never lose.
+/// Returns the policy of waiting for a majority, under which elections never lose acknowledged
+/// writes.
 pub(super) fn majority() -> Acknowledgement {
     Acknowledgement {
         wait: Wait::Majority,
@@ -97,7 +99,7 @@ pub(super) fn majority() -> Acknowledgement {
     }
 }
 
-/// Three members that elect their leader.
+/// Returns a setup with three members that elect their leader.
 pub(super) fn three(acknowledgement: Acknowledgement) -> Setup {
     Setup {
         members: 3,
@@ -133,7 +135,7 @@ pub(super) fn setup() -> impl Strategy<Value = Setup> {
     })
 }
 
-/// The last replica must not lead, unless it is the only one.
+/// Bars the last replica from leading, unless it is the only replica.
 pub(super) fn last_never_leads(setup: Setup) -> Setup {
     Setup {
         never_leads: Some(NodeId(setup.members - 1)).filter(|it| *it != NodeId(0)),
@@ -141,7 +143,7 @@ pub(super) fn last_never_leads(setup: Setup) -> Setup {
     }
 }
 
-/// Followers apply what is committed, and clients wait for that.
+/// Generates setups in which clients wait until followers have applied the committed write.
 fn answering_when_applied() -> impl Strategy<Value = Setup> {
     let wait = prop::sample::select(vec![Wait::Majority, Wait::All]);
     (setup(), wait).prop_map(|(setup, wait)| Setup {
@@ -165,7 +167,7 @@ pub(super) fn asynchronous() -> impl Strategy<Value = Setup> {
     })
 }
 
-/// The node of the outside store: the last, after three clients.
+/// Returns the external store's node, which is the last node and comes after the three clients.
 pub(super) fn outside_store(setup: &Setup) -> NodeId {
     let arbiters = u32::from(setup.arbiter.is_some());
     NodeId(setup.members + arbiters + 3)
@@ -176,19 +178,19 @@ pub(super) struct Run {
     values: u64,
     writes: BTreeMap<RequestId, (Bytes, Bytes)>,
     leaders: BTreeMap<Epoch, NodeId>,
-    /// The longest log that any replica has applied, where acknowledgements need a majority.
+    /// The longest log that any replica has applied, if acknowledgements require a majority.
     applied: Vec<Entry>,
     is_safe: bool,
-    /// Whether an arbiter makes sure that a leader is dead before it appoints another.
+    /// Whether the arbiter ensures that a leader is dead before appointing another.
     shoots: bool,
     never_leads: Option<NodeId>,
-    /// What the client with a token was told.
+    /// The responses received by the client that uses a token.
     told: Told,
     seen: usize,
 }
 
 impl Setup {
-    /// The settings of its cluster.
+    /// Returns the cluster settings for this setup.
     pub(super) fn settings(&self, planted: Planted) -> Settings {
         let election = Election {
             timeout: TIMEOUT,
@@ -214,7 +216,7 @@ impl Setup {
             never_lead: self.never_leads.into_iter().collect(),
             acknowledgement: self.acknowledgement.clone(),
             reads: self.reads,
-            // What may be lost is kept.
+            // If acknowledged writes can be lost, they are parked rather than discarded.
             rewound: match self.acknowledgement == Acknowledgement::default() {
                 true => Rewound::Park,
                 false => Rewound::Discard,
@@ -235,7 +237,7 @@ impl Run {
         Self::of(setup, &setup.settings(planted))
     }
 
-    /// The same with some of its settings changed.
+    /// Creates a run of a setup with custom settings.
     pub(super) fn of(setup: &Setup, settings: &Settings) -> Self {
         let clients = [Routing::Leader, Routing::AnyFollower, WITH_TOKEN];
         Self {
@@ -252,9 +254,9 @@ impl Run {
         }
     }
 
-    /// Does all steps and comes to rest, and is looked at all the while.
+    /// Runs all the steps and lets the cluster settle, checking the invariants throughout.
     pub(super) fn goes_through(&mut self, steps: &[Step]) -> Result<(), TestCaseError> {
-        // A leader, as a rule.
+        // This is usually enough to establish a leader.
         for _ in 0..6 {
             self.next_timer();
             self.cluster.host.drain();
@@ -266,7 +268,7 @@ impl Run {
         self.check_end()
     }
 
-    /// Fires the timer that is due first, of all nodes that are up.
+    /// Fires the earliest timer of any running node.
     pub(super) fn next_timer(&mut self) {
         let host = &mut self.cluster.host;
         let due = |id: &NodeId| host.node(*id).timers.keys().next().map(|timer| timer.due);
@@ -346,7 +348,8 @@ impl Run {
             _ => None,
         };
         let request = self.cluster.ask(client, operation, None);
-        // What a session has seen and others have lost is nothing that a token could keep.
+        // A token cannot protect a session's reads if the cluster can lose writes that the session
+        // has seen.
         if has_token && self.is_safe {
             self.told.asks(request);
         }
@@ -355,7 +358,7 @@ impl Run {
         }
     }
 
-    /// What must be true at every moment.
+    /// Checks the invariants that must hold after every step.
     pub(super) fn check(&mut self) -> Result<(), TestCaseError> {
         let halts: Vec<_> = self.cluster.halts().collect();
         prop_assert!(halts.is_empty(), "{halts:?}");
@@ -407,11 +410,12 @@ impl Run {
         Ok(())
     }
 
-    /// Where leaders are shot that are taken for dead, no two lead at one time.
+    /// Checks that there are never two leaders at once if the arbiter powers off leaders that it
+    /// considers dead.
     fn check_leaders(&mut self) -> Result<(), TestCaseError> {
         let host = &mut self.cluster.host;
         for event in &host.events[self.seen..] {
-            // Connections to a machine die with it.
+            // Powering off a machine also closes the connections to it.
             if let Event::SwitchedOff { node, .. } = event {
                 host.in_flight.retain(|message| message.to != *node);
             }
@@ -424,7 +428,8 @@ impl Run {
         Ok(())
     }
 
-    /// Boots what is down, and lets time pass until a leader has nothing more to tell.
+    /// Boots any nodes that are down, and advances time until there is a leader and it has nothing
+    /// more to send.
     pub(super) fn settle(&mut self) {
         for id in self.cluster.host.ids() {
             self.cluster.host.node_mut(id).disk.disarm_crash();
@@ -436,7 +441,7 @@ impl Run {
         for _ in 0..400 {
             self.next_timer();
             self.cluster.host.drain();
-            // People stand by, and switch on whoever is off.
+            // Simulate an operator who powers on any replica that is off.
             for id in self.cluster.replicas() {
                 if self.shoots && !self.cluster.host.is_up(id) {
                     self.cluster.host.boot(id);
@@ -445,8 +450,8 @@ impl Run {
         }
     }
 
-    /// Writes `a = 1`, which all replicas have; then these, which a leader acknowledges alone before it crashes. Another is elected.
-    /// Returns the old one.
+    /// Writes `a = 1` to all replicas. The leader then acknowledges `writes` without replicating
+    /// them and crashes, and another leader is elected. Returns the old leader.
     pub(super) fn lose(&mut self, writes: &[(&str, &str)]) -> NodeId {
         let client = self.cluster.client(0);
         self.settle();
@@ -465,7 +470,7 @@ impl Run {
         old
     }
 
-    /// The client, its leader, and nobody else.
+    /// Performs a write, delivering only the messages between the client and its leader.
     fn write_alone(&mut self, (client, leader): (NodeId, NodeId), key: &str, value: &str) {
         let write = self.cluster.put(client, key, value);
         let fits =
@@ -495,7 +500,7 @@ impl Run {
         self.cluster.replicas().filter(leads).collect()
     }
 
-    /// The one that leads, if one does and no other.
+    /// Returns the leader, if there is exactly one.
     pub(super) fn leader(&self) -> Option<NodeId> {
         match self.leading()[..] {
             [leader] => Some(leader),
@@ -535,7 +540,8 @@ impl Run {
         }
     }
 
-    /// What was acknowledged is in the log, or somebody has parked it; and nobody has parked anything twice.
+    /// Checks that every acknowledged write is either in the log or parked, and that no replica has
+    /// parked a write twice.
     fn check_kept(&self, log: &[Entry]) -> Result<(), TestCaseError> {
         let parked: Vec<ParkedWrite> = self
             .cluster
@@ -565,7 +571,7 @@ impl Run {
         Ok(())
     }
 
-    /// What was acknowledged is where its answer says.
+    /// Checks that every acknowledged write is at the log position given in its response.
     fn check_acknowledged(&self, log: &[Entry]) -> Result<(), TestCaseError> {
         for event in &self.cluster.host.events {
             if let Event::Replied {
@@ -642,7 +648,8 @@ proptest! {
     }
 }
 
-/// Whether one of four thousand runs shows that something is wrong; `first` is one that did.
+/// Returns whether any of 4,000 runs detects the planted bug. `first` is the number of a run that
+/// has detected the bug before.
 pub(super) fn is_caught(planted: Planted, setups: BoxedStrategy<Setup>, first: u16) -> bool {
     let runs = (setups, prop::collection::vec(step(), 1..160));
     is_broken(&runs, 4_000, first, |(setup, steps)| {
@@ -650,7 +657,7 @@ pub(super) fn is_caught(planted: Planted, setups: BoxedStrategy<Setup>, first: u
     })
 }
 
-/// The properties have teeth.
+/// Checks that the properties detect each planted bug.
 #[test]
 fn planted_bugs_in_elections_are_caught() {
     let mut missed = Vec::new();
@@ -673,7 +680,7 @@ fn planted_bugs_in_elections_are_caught() {
     assert!(missed.is_empty(), "not caught: {missed:?}");
 }
 
-/// Followers apply only what is committed, and hear of that at once.
+/// Followers apply only committed entries, and are notified of commits immediately.
 #[test]
 fn who_waits_for_all_to_apply_finds_the_write_everywhere_whoever_chooses_the_leader() {
     for arbiter in [None, Some(Choose::Furthest)] {
@@ -701,8 +708,9 @@ fn who_waits_for_all_to_apply_finds_the_write_everywhere_whoever_chooses_the_lea
     }
 }
 
-/// Found by a storm that cut the way from a new follower to its first leader: it took an empty log for a joined one, since
-/// the leader said that nothing was shipped, and waited for ever.
+/// A regression test for a bug found by a randomised fault test, which cut the link from a new
+/// follower to its first leader. The leader reported that nothing had been shipped, so the
+/// follower, whose log was empty, assumed that it had already joined and waited forever.
 #[test]
 fn a_join_that_is_lost_is_sent_again_by_who_has_nothing_too() {
     let setup = three(majority());
@@ -738,8 +746,9 @@ fn what_was_acknowledged_by_one_alone_is_lost_openly_when_another_is_elected() {
     }
 }
 
-/// Found by a storm that had stalled the old leader's disk: its last sync was done when it followed the next leader and had not joined it
-/// yet, and it confirmed an entry that the other did not have.
+/// A regression test for a bug found by a randomised fault test, which stalled the old leader's
+/// disk. The old leader's last sync completed after it had started following the new leader but
+/// before it had joined. It therefore confirmed an entry that the new leader did not have.
 #[test]
 fn what_was_written_before_joining_a_leader_is_not_confirmed_to_it() {
     let setup = three(majority());
@@ -753,7 +762,7 @@ fn what_was_written_before_joining_a_leader_is_not_confirmed_to_it() {
     run.cluster.host.deliver(0);
     let others: Vec<NodeId> = run.cluster.replicas().filter(|it| *it != old).collect();
     let leads = |run: &Run| run.leading().into_iter().find(|it| *it != old);
-    // The old leader hears nothing, and its disk takes its time.
+    // The old leader receives no messages, and its sync stays pending.
     for round in 0..100 {
         if leads(&run).is_some() {
             break;

@@ -1,4 +1,5 @@
-//! Stories in which an elected group needs a rule to the letter, and falls without it.
+//! Scripted tests of situations in which a group that elects its leader is safe only if it follows
+//! a particular rule exactly.
 
 use bytes::Bytes;
 use proptest::test_runner::TestCaseError;
@@ -15,7 +16,8 @@ const N3: NodeId = NodeId(3);
 const N4: NodeId = NodeId(4);
 
 impl Run {
-    /// Delivers what these say to each other, as long as it is of a kind, and completes the syncs of some of them.
+    /// Delivers the messages that match `is_meant` and are sent between nodes in `among`. Also
+    /// completes the syncs of the nodes in `syncing`.
     fn talk(&mut self, among: &[NodeId], is_meant: impl Fn(&Message) -> bool, syncing: &[NodeId]) {
         let host = &mut self.cluster.host;
         for _ in 0..1_000 {
@@ -31,7 +33,8 @@ impl Run {
         panic!("they never come to an end");
     }
 
-    /// Lets a member stand until these have elected it. Nobody else hears of it.
+    /// Makes `candidate` stand for election until `voters` elect it. No other node learns of the
+    /// election.
     fn elect(&mut self, candidate: NodeId, voters: &[NodeId]) {
         let among = [&[candidate], voters].concat();
         for _ in 0..4 {
@@ -54,8 +57,9 @@ impl Run {
     }
 }
 
-/// Figure 8 of the Raft paper (Ongaro and Ousterhout 2014): an entry of a past epoch comes to be on a majority, and is overwritten all
-/// the same. Whoever counted it for acknowledged has shown what is taken back.
+/// Reproduces figure 8 of the Raft paper (Ongaro and Ousterhout 2014), in which an entry from an
+/// earlier epoch reaches a majority but is still overwritten. A leader that treated the entry as
+/// acknowledged would expose a write that is later rolled back.
 fn figure_8(planted: Planted) -> Result<(), TestCaseError> {
     let setup = Setup {
         members: 5,
@@ -67,23 +71,25 @@ fn figure_8(planted: Planted) -> Result<(), TestCaseError> {
     let members = [N0, N1, N2, N3, N4];
     run.elect(N0, &[N1, N2]);
     run.talk(&members, all, &members);
-    // n0 leads, and brings an entry to n1 alone.
+    // n0 is the leader, and replicates an entry to n1 only.
     let (key, value) = (Bytes::from_static(b"k"), Bytes::from_static(b"v"));
     run.cluster
         .ask(client, Operation::Put { key, value }, Some(N0));
     run.talk(&[client, N0], all, &[N0]);
     run.talk(&[N0, N1], |it| matches!(it, Message::Append { .. }), &[N1]);
-    // n4 is elected by those who know nothing of it, and writes something else in its place.
+    // n4 is elected by replicas that do not have the entry, and writes a different entry at the
+    // same position.
     run.cluster.host.crash(N0);
     run.elect(N4, &[N2, N3]);
     while run.cluster.host.complete_sync(N4) {}
     run.cluster.host.crash(N4);
-    // n0 leads again, and brings its old entry to n2 before its first own entry is durable: now three of five have it.
+    // n0 becomes the leader again, and replicates its old entry to n2 before the first entry of its
+    // new epoch is durable. Three of the five replicas now have the old entry.
     run.cluster.host.boot(N0);
     run.elect(N0, &[N1, N2]);
     run.talk(&[N0, N1, N2], all, &[N1, N2]);
     run.check()?;
-    // n4 is back. Its last entry is younger.
+    // n4 restarts. Its last entry is more recent.
     run.cluster.host.crash(N0);
     run.cluster.host.boot(N4);
     run.elect(N4, &[N2, N3]);
@@ -96,7 +102,8 @@ fn copies_of_past_epochs_entries_prove_nothing() {
     assert!(figure_8(Planted::CountPastEpochs).is_err());
 }
 
-/// A member votes for n1 and crashes in a disk operation of it; when it is back, n0 asks for its vote in the same epoch.
+/// Makes a member vote for n1 and crash during one of the disk operations that store the vote.
+/// After the member restarts, n0 requests its vote in the same epoch.
 fn votes_and_crashes(planted: Planted, operation: u32) -> Result<(), TestCaseError> {
     let mut run = Run::new(&three(majority()), planted);
     run.cluster.host.crash(N0);

@@ -1,40 +1,52 @@
-//! Golden scripts: commands, `---`, and what came of them.
+//! Golden scripts, in which commands are followed by `---` and their expected output.
 //!
-//! To write the answers anew: `UPDATE_GOLDEN=1 cargo test -p seedbed-protocols single_leader`, then read the difference.
+//! To regenerate the expected output, run `UPDATE_GOLDEN=1 cargo test -p seedbed-protocols
+//! single_leader`, then review the diff.
 //!
-//! Nodes are n0 (leads), n1, n2 and the clients n3 (reads at the leader), n4 (any follower), n5 (one follower). Where there is an
-//! arbiter, it is n3, and the clients come after it.
+//! The replicas are n0 (the leader), n1 and n2. The clients are n3 (reads from the leader), n4
+//! (reads from any follower) and n5 (reads from one follower). If there is an arbiter, it is n3,
+//! and the clients come after it.
 //!
 //! ```text
 //! put CLIENT KEY VALUE [at=NODE]     del CLIENT KEY [at=NODE]     get CLIENT KEY [at=NODE] [takes=MILLIS]
-//! create CLIENT KEY VALUE            puts the value under a key of its own
-//! deliver FROM TO [last]     the oldest (or last) message from one node to another; deliver: all messages, and what
-//!                            comes of them
-//! drop FROM TO [last]        repeat FROM TO: the oldest is delivered, and stays in flight
-//! sync NODE                  completes the oldest sync of a node, and tells it
-//! drain                      delivers and completes everything
-//! timer NODE KIND            fires the node's earliest timer of a kind
-//! wait MILLIS                lets time pass
-//! replace NODE               crashes it, and puts an empty disk in the place of its own
-//! crash NODE | boot NODE     arm NODE K: it is killed in the K-th disk operation of its next handler that gets so far
-//! tear NODE BYTES            adds bytes to the end of the log file of a node that is down
-//! stale-append NODE          delivers an append of the past epoch 0
-//! state                      where the replicas stand, and what they hold
+//! create CLIENT KEY VALUE    stores the value under a new key
+//! deliver FROM TO [last]     delivers the oldest (or last) message from one node to another
+//! deliver                    delivers all messages, including those sent as a result
+//! drop FROM TO [last]        drops the oldest (or last) message
+//! repeat FROM TO             delivers the oldest message and also keeps it in flight
+//! sync NODE                  completes a node's oldest sync and notifies the node
+//! drain                      delivers all messages and completes all syncs
+//! timer NODE KIND            fires the node's earliest timer of the given kind
+//! wait MILLIS                advances time
+//! replace NODE               crashes the node and replaces its disk with an empty one
+//! crash NODE | boot NODE     crashes or boots the node
+//! arm NODE K                 crashes the node at disk operation K of the next handler that gets that far
+//! tear NODE BYTES            appends bytes to the log file of a node that is down
+//! stale-append NODE          delivers an append from the obsolete epoch 0
+//! state                      prints each replica's status and contents
 //! ```
 //!
-//! Settings may stand in the first lines: `# engine log`, `# window ENTRIES`, `# retry MILLIS`; and when writes are
-//! acknowledged: `# wait all`, `# wait any COUNT NODE…`, `# wait first COUNT NODE…`, `# level written`, `# commit at-once`,
-//! `# keep entries COUNT`, `# keep slots [BYTES]`: what of the log (files are then tiny, as are parts of copies, and the engine is
-//! made durable with every other entry);
-//! `# wait majority`, `# fall-back MILLIS`; `# delay MILLIS`, by which followers apply late; `# hold-apply` while somebody reads for
-//! long, or `# cancel-after MILLIS` of it; `# election MILLIS [pre-vote]`: the
-//! replicas elect their leader (n0 stands first), and with `# park` keep what they cut off their logs; and
-//! `# arbiter MILLIS [first]`: an arbiter appoints it, and with `# stonith` has a leader switched off that it takes for dead, and
-//! with `# lag-max MILLIS` appoints nobody who is further behind; `# never-leads NODE`: it must not lead. What
-//! guards the reads of n4 and n5, whose user is `u`: `# own-data`,
-//! `# after-write MILLIS`, `# lag-cap MILLIS EVERY`, `# token PATIENCE`, with `# store` shared through n6; and `# elsewhere MILLIS`,
-//! after which they ask the next follower. `# outside NODE [fencing]`: the leader writes to an outside store, the last node.
-//! An elected leader makes sure that it leads before it answers n3: `# reads quorum`, `# reads lease`.
+//! A script may begin with these settings:
+//! - General: `# engine log`, `# window ENTRIES` and `# retry MILLIS`.
+//! - Acknowledgement: `# wait all`, `# wait majority`, `# wait any COUNT NODE…`,
+//!   `# wait first COUNT NODE…`, `# level written`, `# commit at-once` and `# fall-back MILLIS`.
+//! - Log retention: `# keep entries COUNT` and `# keep slots [BYTES]`. These also make log files
+//!   and the parts of copies tiny, and sync the engine after every other entry.
+//! - Applying: `# delay MILLIS` delays followers. `# hold-apply` suspends applying during a long
+//!   read, and `# cancel-after MILLIS` cancels the read after that time.
+//! - Elections: with `# election MILLIS [pre-vote]`, the replicas elect their leader, and n0 stands
+//!   first. With `# park`, they keep the entries that they truncate.
+//! - Arbiter: with `# arbiter MILLIS [first]`, an arbiter appoints the leader. With `# stonith`, it
+//!   powers off a leader that it considers dead. With `# lag-max MILLIS`, it appoints no replica
+//!   that is further behind than that.
+//! - Eligibility: `# never-leads NODE` bars a replica from leading.
+//! - Read guards for n4 and n5, whose user is `u`: `# own-data`, `# after-write MILLIS`,
+//!   `# lag-cap MILLIS EVERY` and `# token PATIENCE`. `# store` shares tokens through n6, and
+//!   `# elsewhere MILLIS` sets the time after which they try the next follower.
+//! - Outside store: with `# outside NODE [fencing]`, the leader writes to an outside store, which
+//!   is the last node.
+//! - Leader reads: with `# reads quorum` or `# reads lease`, an elected leader confirms its
+//!   leadership before responding to n3.
 
 use std::fmt::Write as _;
 use std::sync::Arc;
@@ -56,7 +68,7 @@ use crate::storage::{Change, EngineKind};
 
 struct Runner {
     cluster: Cluster,
-    /// For messages: which file, and which line of it.
+    /// The current file and line, for error messages.
     place: String,
 }
 
@@ -142,7 +154,7 @@ impl Runner {
         }
     }
 
-    /// Runs one line and says what came of it.
+    /// Runs one script line and returns its output.
     fn run(&mut self, line: &str) -> String {
         let mut words = line.split_whitespace();
         let command = words.next().expect("a command");
@@ -270,7 +282,7 @@ impl Runner {
         self.cluster.host.deliver(0);
     }
 
-    /// What nodes said since the last command.
+    /// Formats the events that the nodes have produced since the last command.
     fn said(&mut self) -> String {
         let events = std::mem::take(&mut self.cluster.host.events);
         let lines: Vec<String> = events.iter().map(shown).collect();
@@ -340,7 +352,7 @@ fn shown(event: &Event<Node>) -> String {
     }
 }
 
-/// What keeps reads away from followers.
+/// Parses the settings for the read guard.
 fn guard<'a>(setting: impl Fn(&str) -> Option<&'a str>) -> Guard {
     let millis = |name| setting(name).map(|it| Span::from_millis(number(it)));
     let cap = setting("lag-cap").and_then(|it| it.split_once(' '));
@@ -358,7 +370,7 @@ fn guard<'a>(setting: impl Fn(&str) -> Option<&'a str>) -> Guard {
     guard.unwrap_or(Guard::Nothing)
 }
 
-/// What the line about the log says.
+/// Parses the log retention setting.
 fn keep_rule(line: &str) -> Keep {
     match line.split(' ').collect::<Vec<_>>()[..] {
         ["entries", count] => Keep::Entries(number(count)),
@@ -369,7 +381,7 @@ fn keep_rule(line: &str) -> Keep {
     }
 }
 
-/// What the lines about acknowledgements say.
+/// Parses the acknowledgement settings.
 fn acknowledgement<'a>(setting: impl Fn(&str) -> Option<&'a str>) -> Acknowledgement {
     let mut acknowledgement = Acknowledgement::default();
     if let Some(wait) = setting("wait") {

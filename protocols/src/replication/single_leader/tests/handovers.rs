@@ -1,4 +1,5 @@
-//! Planned switchovers: a leader that waits for nobody hands over, and everything that it acknowledged is there.
+//! Tests of planned switchovers. Even a leader that does not wait for followers hands over without
+//! losing any acknowledged write.
 
 use bytes::Bytes;
 use seedbed_sim::{Instant, NodeId, Outcome};
@@ -16,7 +17,7 @@ fn led(arbiter: Option<Choose>, planted: Planted) -> Run {
         ..three(Acknowledgement::default())
     };
     let mut run = Run::new(&setup, planted);
-    // The first switchover comes at 500 ms.
+    // The first switchover happens at 500 ms.
     while run.cluster.host.now < Instant::from_millis(440) {
         run.next_timer();
         run.cluster.host.drain();
@@ -25,8 +26,8 @@ fn led(arbiter: Option<Choose>, planted: Planted) -> Run {
     run
 }
 
-/// A write is acknowledged, and what ships it is lost; the leader hands over, and another write comes meanwhile. What the new
-/// leader has in the end.
+/// Returns the new leader's final contents after a handover. Before the handover, a write is
+/// acknowledged and the message that ships it is lost. Another write arrives during the handover.
 fn hands_over(arbiter: Option<Choose>, planted: Planted) -> Vec<(Bytes, Bytes)> {
     let mut run = led(arbiter, planted);
     let (client, other) = (run.cluster.client(0), run.cluster.client(1));

@@ -1,4 +1,5 @@
-//! Reads that take long: what becomes of their snapshots, and of those that are in the way.
+//! Tests of long reads, covering the lifetime of their snapshots and the handling of reads that
+//! block other work.
 
 use bytes::Bytes;
 use seedbed_sim::{CrashPolicy, NodeId, Outcome, Reason, RequestId, Span};
@@ -27,7 +28,7 @@ fn cluster(settings: &Settings) -> Cluster {
 }
 
 impl Cluster {
-    /// Begins to read for two seconds.
+    /// Starts a read that takes two seconds.
     fn reads_for_long(&mut self, at: Option<NodeId>) -> RequestId {
         let operation = Operation::LongGet {
             key: Bytes::from_static(b"k"),
@@ -45,7 +46,7 @@ impl Cluster {
         was_open
     }
 
-    /// How many snapshots the engine of a replica holds.
+    /// Returns the number of snapshots that a replica's engine holds.
     fn snapshots(&self, id: NodeId) -> usize {
         let process = self.host.node(id).process.as_ref().expect("it is up");
         let storage = process.storage().expect("it is a replica");
@@ -56,7 +57,8 @@ impl Cluster {
     }
 }
 
-/// How many snapshots are left when a read was answered, when its client was gone by then, and when its replica has crashed.
+/// Returns the number of snapshots that remain in each of three cases: the read is answered
+/// normally, the client crashes before the read is answered, or the replica crashes.
 fn left_over(planted: Planted) -> [usize; 3] {
     let ends: [fn(&mut Cluster); 3] = [
         |cluster| assert!(cluster.ends_long_read(FOLLOWER)),
@@ -84,7 +86,7 @@ fn a_snapshot_is_released_however_its_read_ends() {
     assert_eq!(left_over(Planted::KeepSnapshots), [1, 1, 0]);
 }
 
-/// A group that elects its leader, and has.
+/// Returns a cluster that has elected its leader.
 fn elected(long_reads: LongReads, reads: Reads) -> Cluster {
     let settings = Settings {
         election: Some(Election {
@@ -131,7 +133,8 @@ fn a_follower_that_comes_to_lead_cancels_the_reads_that_hold_its_log_up() {
     }
 }
 
-/// It is the state at the beginning of which it is sure: what is written meanwhile is not in the answer, and it need not be.
+/// The leader only has to confirm its leadership at the start of the read. The response does not,
+/// and need not, include writes made during the read.
 #[test]
 fn a_leader_makes_sure_that_it_leads_before_it_begins_a_long_read() {
     let mut cluster = elected(LongReads::HoldApply, Reads::Quorum);

@@ -1,4 +1,4 @@
-//! Tests of the protocol under a host that is driven by hand.
+//! Tests of the protocol in the manual test harness.
 
 mod applying;
 mod arbiters;

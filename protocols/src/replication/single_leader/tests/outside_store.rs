@@ -1,4 +1,5 @@
-//! What a leader writes to besides: it ends like the cluster, and takes nothing from the past.
+//! Checks that the external store converges with the cluster and rejects writes from deposed
+//! leaders.
 
 use proptest::prelude::*;
 use seedbed_sim::{NodeId, Outcome};
@@ -19,7 +20,8 @@ fn with_outside_store() -> impl Strategy<Value = Setup> {
     })
 }
 
-/// Whatever happens, in the end the outside store holds what the replicas hold.
+/// Checks that, after any sequence of steps, the external store has the same contents as the
+/// replicas.
 fn ends_alike(setup: &Setup, steps: &[super::elections::Step]) -> Result<(), TestCaseError> {
     let mut run = Run::new(setup, Planted::Nothing);
     run.goes_through(steps)?;
@@ -41,8 +43,9 @@ proptest! {
     }
 }
 
-/// What an outside store with fencing holds when a leader that was cut off has written after its successor; `crashes`: the store
-/// has restarted when it had heard of the successor and got nothing from it yet.
+/// Returns the contents of an external store that uses fencing, after a partitioned leader that has
+/// already been replaced sends it a write. If `crashes` is set, the store restarts after it learns
+/// of the new leader but before it receives any writes from that leader.
 fn holds_after_the_past_has_written(planted: Planted, crashes: bool) -> Vec<String> {
     let setup = Setup {
         engine: EngineKind::Memory,
@@ -108,7 +111,8 @@ fn a_token_that_is_not_durable_is_forgotten_in_a_crash() {
     assert!(holds_after_the_past_has_written(Planted::Nothing, true).is_empty());
 }
 
-/// The outside store says what is durable there, whatever the leader wants to hear of its followers.
+/// The external store reports its durable position, regardless of the acknowledgement level that
+/// the leader requires of its followers.
 #[test]
 fn writes_are_acknowledged_at_every_level() {
     for (name, level) in Level::CATALOG {

@@ -1,4 +1,5 @@
-//! Writes that an old leader alone has are parked before they are cut off its log.
+//! Checks that writes held only by a former leader are parked (set aside) before they are truncated
+//! from its log.
 
 use seedbed_sim::{CrashPolicy, NodeId, SimDisk};
 
@@ -17,7 +18,8 @@ fn setup(crash: CrashPolicy) -> Setup {
     }
 }
 
-/// An old leader that has acknowledged [`LOST`] alone is back, and the new one's word is on its way to it that its log goes wrong.
+/// Returns a run in which a former leader has restarted after acknowledging [`LOST`] without
+/// replicating it. The new leader's instruction to rewind is still in flight.
 fn about_to_rewind(crash: CrashPolicy, planted: Planted) -> (Run, NodeId) {
     let mut run = Run::new(&setup(crash), planted);
     let old = run.lose(&LOST);
@@ -35,7 +37,7 @@ fn about_to_rewind(crash: CrashPolicy, planted: Planted) -> (Run, NodeId) {
     (run, old)
 }
 
-/// Which message in flight tells a replica to rewind.
+/// Returns the index of the in-flight message that tells a replica to rewind.
 fn rewind(run: &Run, to: NodeId) -> Option<usize> {
     let in_flight = &run.cluster.host.in_flight;
     let is_it = |message: &Message| matches!(message, Message::Rewind { .. });
@@ -52,8 +54,9 @@ fn told(parked: &[ParkedWrite]) -> Vec<(String, String)> {
     told.collect()
 }
 
-/// Kills the old leader in each disk operation of parking and cutting, one after the other, lets it come back, and says after which of
-/// them something else is parked in the end than what was lost. Also how many there are.
+/// Crashes and restarts the former leader at each disk operation in turn while it parks writes and
+/// truncates its log. Returns the operations after which the parked writes differ from the lost
+/// writes, together with the total number of operations.
 fn crashes(policy: CrashPolicy, planted: Planted) -> (Vec<u32>, u32) {
     let expected = LOST.map(|(key, value)| (key.to_owned(), value.to_owned()));
     let mut wrong = Vec::new();
@@ -81,7 +84,7 @@ fn a_crash_in_any_operation_of_parking_and_cutting_loses_nothing_and_parks_nothi
     for (name, policy) in CrashPolicy::CATALOG {
         let (wrong, operations) = crashes(*policy, Planted::Nothing);
         assert_eq!(wrong, [0_u32; 0], "{name}");
-        // Two writes are appended and synced, and the log is cut and synced.
+        // Two writes are appended and synced, and then the log is truncated and synced.
         assert!(operations >= 5, "{name}: {operations}");
     }
 }
@@ -118,7 +121,8 @@ fn what_is_parked_outlives_restarts_and_can_be_read_from_the_disk() {
     assert_eq!(run.cluster.parked(old), before);
 }
 
-/// Its log was cut at its front, so that it can't take back what it has applied: it takes a copy of all, which parks nothing by itself.
+/// The old leader has discarded the start of its log, so it cannot roll back the entries that it
+/// has applied. It needs a full copy, and receiving a copy does not itself park anything.
 #[test]
 fn who_has_to_take_a_copy_parks_what_it_alone_has_before_it_asks_for_one() {
     let setup = setup(CrashPolicy::Drop);

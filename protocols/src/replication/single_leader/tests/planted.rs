@@ -1,4 +1,5 @@
-//! Each planted bug does what it says, and the protocol without it does not.
+//! Checks that each planted bug has its described effect, and that the effect is absent without the
+//! bug.
 
 use seedbed_sim::Outcome;
 
@@ -14,13 +15,13 @@ fn cluster(planted: Planted, routing: Routing) -> Cluster {
     Cluster::new(&settings, EngineKind::Log, &[routing])
 }
 
-/// Whether a write that was acknowledged is gone when the leader crashes before its sync is done.
+/// Returns whether an acknowledged write is lost when the leader crashes before its sync completes.
 fn loses_an_acknowledged_write(planted: Planted) -> bool {
     let mut cluster = cluster(planted, Routing::Leader);
     let client = cluster.client(0);
     let write = cluster.put(client, "k", "v");
     cluster.host.deliver(0);
-    // The acknowledgement, if there is one.
+    // Deliver the acknowledgement, if there is one.
     if !cluster.host.in_flight.is_empty() {
         cluster.host.deliver(0);
     }
@@ -36,7 +37,7 @@ fn acknowledging_before_the_sync_loses_acknowledged_writes() {
     assert!(!loses_an_acknowledged_write(Planted::Nothing));
 }
 
-/// Whether a follower that was down holds something else than the leader in the end.
+/// Returns whether a follower that was down ends up with different contents from the leader.
 fn diverges(planted: Planted) -> bool {
     let mut cluster = cluster(planted, Routing::Leader);
     let client = cluster.client(0);
@@ -59,7 +60,7 @@ fn skipping_an_entry_after_a_reconnect_makes_replicas_diverge() {
     assert!(!diverges(Planted::Nothing));
 }
 
-/// Whether a client that reads at the leader misses its own write.
+/// Returns whether a client that reads from the leader fails to see its own write.
 fn misses_its_own_write(planted: Planted) -> bool {
     let mut cluster = cluster(planted, Routing::Leader);
     let client = cluster.client(0);
@@ -79,7 +80,8 @@ fn reading_from_a_stale_snapshot_breaks_reading_your_writes() {
     assert!(!misses_its_own_write(Planted::Nothing));
 }
 
-/// Whether a client that sticks to one follower sees a value, and later does not, since the follower has restarted.
+/// Returns whether a client with a sticky follower sees a value that disappears after the follower
+/// restarts.
 fn goes_back_in_time(planted: Planted) -> bool {
     let mut cluster = cluster(planted, Routing::StickyFollower);
     let client = cluster.client(0);

@@ -1,19 +1,20 @@
-//! Who was cut off and comes back unseats nobody, where members ask first whether they could win.
+//! Checks that, with pre-votes, a member that rejoins after a partition does not depose the leader.
 
 use super::super::{Note, Planted};
 use super::elections::{Run, Setup, majority, three};
 use crate::replication::harness::Event;
 
-/// What a follower does not reach for a while.
+/// The nodes from which a follower is temporarily cut off.
 #[derive(Clone, Copy)]
 enum Cut {
-    /// Anybody.
+    /// All other nodes.
     All,
-    /// The leader.
+    /// Only the leader.
     Leader,
 }
 
-/// How many leaders are elected while a follower is cut off for a while and comes back, though nothing is wrong with the leader.
+/// Returns the number of leaders elected when a follower is temporarily cut off and then rejoins,
+/// although the leader is healthy throughout.
 fn elected_for_nothing(cut: Cut, pre_vote: bool, planted: Planted) -> usize {
     let setup = Setup {
         pre_vote,

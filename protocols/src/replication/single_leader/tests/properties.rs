@@ -1,5 +1,5 @@
-//! What holds whatever happens: random requests, deliveries in any order, losses, repetitions, crashes, also in the
-//! middle of a handler, and with any legal state of the disk after them.
+//! Properties that must hold under random requests, crashes, and reordered, lost or duplicated
+//! messages. A crash can interrupt a handler and leave the disk in any legal state.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ use crate::replication::harness::{Event, is_broken};
 use crate::replication::log::{Entry, Limit, Origin};
 use crate::storage::{Change, EngineKind};
 
-/// What happens next. Numbers choose among what there is, modulo how much that is.
+/// One step of a random run. Each number selects a target, modulo the number of candidates.
 #[derive(Clone, Debug)]
 enum Step {
     Put { client: u8, key: u8 },
@@ -68,7 +68,7 @@ struct Setup {
     checkpoint_every: u64,
     retries: bool,
     acknowledgement: Acknowledgement,
-    /// What a crash leaves on each disk.
+    /// The policy that determines what a crash leaves on each disk.
     crash: CrashPolicy,
     long_reads: LongReads,
 }
@@ -123,22 +123,22 @@ fn setup() -> impl Strategy<Value = Setup> {
     )
 }
 
-/// A run, and what must stay true in it.
+/// A random run, with the state needed to check its invariants.
 struct Run {
     cluster: Cluster,
-    /// Every value is written once.
+    /// The counter that gives every write a unique value.
     values: u64,
     writes: BTreeMap<RequestId, Change>,
-    /// The keys that were asked for.
+    /// The key of each read request.
     reads: BTreeMap<RequestId, Bytes>,
-    /// The longest log that the leader has had durable.
+    /// The longest log that has been durable on the leader.
     durable: Vec<Entry>,
     acknowledgement: Acknowledgement,
-    /// How far each follower has said that it is, at each level.
+    /// The position that each follower has reported at each level.
     claims: BTreeMap<(NodeId, Level), u64>,
-    /// What the client with a token was told.
+    /// The log positions returned to the client that uses a token.
     told: Told,
-    /// Events that were looked at.
+    /// The number of events that have been checked.
     seen: usize,
 }
 
@@ -265,7 +265,8 @@ impl Run {
         }
     }
 
-    /// Looks at what was said since the last time: a write is acknowledged only when enough followers have confirmed it.
+    /// Checks that every write acknowledged since the last call had first been confirmed by enough
+    /// followers.
     fn check_acknowledgements(&mut self) -> Result<(), TestCaseError> {
         for event in &self.cluster.host.events[self.seen..] {
             if let Event::Replied { id, outcome, .. } = event {
@@ -312,7 +313,7 @@ impl Run {
         Ok(())
     }
 
-    /// What must be true at every moment.
+    /// Checks the invariants that must hold at every moment.
     fn check(&mut self) -> Result<(), TestCaseError> {
         let halts: Vec<_> = self.cluster.halts().collect();
         prop_assert!(halts.is_empty(), "{halts:?}");
@@ -350,7 +351,8 @@ impl Run {
             prop_assert!(claimed <= positions.durable, "{id} has claimed {claimed}");
             let log = self.cluster.log(id);
             prop_assert_eq!(log.len() as u64, positions.written);
-            // A leader may be killed in the handler that ships: what it had durable shows when it is up again.
+            // A leader may be killed while its handler is shipping entries, so the durable part of
+            // its log is known only after it has restarted.
             if id != LEADER && self.cluster.host.is_up(LEADER) {
                 prop_assert!(self.durable.starts_with(&log), "{id} is no prefix");
             }
@@ -360,13 +362,14 @@ impl Run {
         Ok(())
     }
 
-    /// What must be true in the end, when everything is up and has been delivered.
+    /// Checks the properties that must hold at the end, when all nodes are up and all messages have
+    /// been delivered.
     fn check_end(&mut self) -> Result<(), TestCaseError> {
         for id in self.cluster.host.ids() {
             self.cluster.host.node_mut(id).disk.disarm_crash();
         }
         self.cluster.settle();
-        // Somebody may still be reading, and hold the log up.
+        // A long read may still be running and blocking the log.
         for id in self.cluster.replicas() {
             let is_done = |timer: &Timer| matches!(timer, Timer::LongReadDone(_));
             while self.cluster.host.fire(id, is_done) {}
@@ -404,7 +407,8 @@ impl Run {
         Ok(())
     }
 
-    /// An acknowledged write is where its answer says, and a failed one is nowhere.
+    /// Checks that an acknowledged write is at the position given in its reply, and that a failed
+    /// write is not in the log.
     fn check_write(
         &self,
         change: &Change,
@@ -462,7 +466,7 @@ proptest! {
     }
 }
 
-/// The properties have teeth: with each bug that touches them, some run of a few thousand breaks one.
+/// Checks that each relevant planted bug violates a property within a few thousand runs.
 #[test]
 fn planted_bugs_break_the_properties() {
     for (planted, first) in [

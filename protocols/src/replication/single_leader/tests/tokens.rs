@@ -1,4 +1,5 @@
-//! What a token promises its session, in any random run: no answer is of a state that is behind an earlier answer.
+//! Checks that, in any random run, a session with tokens never reads an older state than it has
+//! already seen.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +9,7 @@ use seedbed_sim::{Outcome, RequestId, Span};
 use super::super::{Choice, Guard, Guarded, Routing};
 use crate::kv::Reply;
 
-/// A client that reads at any follower, with a token.
+/// The routing of a client that reads from any follower, using a token.
 pub(super) const WITH_TOKEN: Routing = Routing::Guarded(Guarded {
     followers: Choice::Any,
     guard: Guard::Token {
@@ -18,21 +19,22 @@ pub(super) const WITH_TOKEN: Routing = Routing::Guarded(Guarded {
     elsewhere_after: Some(Span::from_millis(150)),
 });
 
-/// What one session was told of how far the log is.
+/// The log positions that have been returned to one session.
 #[derive(Default)]
 pub(super) struct Told {
     furthest: u64,
-    /// For each request, how far the session had seen when it was made.
+    /// The highest position that the session had seen when it made each request.
     floors: BTreeMap<RequestId, u64>,
 }
 
 impl Told {
-    /// The session asks for something.
+    /// Records that the session has made a request.
     pub(super) fn asks(&mut self, request: RequestId) {
         self.floors.insert(request, self.furthest);
     }
 
-    /// A request of any session was answered.
+    /// Handles the outcome of a request from any session, and checks it if the request belongs to
+    /// this session.
     pub(super) fn hears(
         &mut self,
         request: RequestId,
@@ -49,7 +51,7 @@ impl Told {
         Ok(())
     }
 
-    /// The client has crashed: its next life is another session.
+    /// Resets the state after the client crashes, because its next incarnation is a new session.
     pub(super) fn ends(&mut self) {
         *self = Self::default();
     }

@@ -1,41 +1,43 @@
-//! Statements: what users of [tables](super) write, in a small language in the manner of SQL.
+//! The small SQL-like language in which users of [tables](super) write statements.
 //!
 //! ```text
 //!   CREATE TABLE orders (id INT PRIMARY KEY AUTO_INCREMENT, item TEXT, state TEXT, at INT)
-//!   ALTER TABLE orders ADD COLUMN price INT                     rows that are there get 0, or an empty text
+//!   ALTER TABLE orders ADD COLUMN price INT                     existing rows get 0 or an empty string
 //!   CREATE SEQUENCE tickets                                     NEXTVAL('tickets') counts from 1
 //!   CREATE TRIGGER ON orders WHEN state <> 'draft' ON CONFLICT KEEP GREATER at
 //!
 //!   INSERT INTO orders (item, at) VALUES ('lamp', NOW()), ('book', NOW())
-//!   REPLACE INTO …                                              takes the place of the row with the same primary key
+//!   REPLACE INTO …                                              replaces the row with the same primary key
 //!   UPDATE orders SET state = 'sent' WHERE state = 'new' AND at < 17 ORDER BY id DESC LIMIT 10
 //!   DELETE FROM orders WHERE … ORDER BY … LIMIT …
 //!   SELECT id, item || '!' FROM orders WHERE … ORDER BY … LIMIT …
 //!   SELECT COUNT(*) FROM orders         SELECT NEXTVAL('tickets')
 //! ```
 //!
-//! Several statements with `;` between them are one transaction. Words of the language may be written large or small.
+//! Statements separated by `;` form one transaction. Keywords are case-insensitive.
 //!
-//! Most of it means the same wherever it is executed. What does not is the reason why the language is here:
+//! Most statements have the same effect on every replica. The language exists to demonstrate the
+//! constructs that do not:
 //!
-//! | | is taken from |
+//! | construct | depends on |
 //! |---|---|
-//! | `NOW()` | the replica's wall clock: microseconds, one instant for the whole transaction |
-//! | `RAND()` | the replica's luck: a whole number below a million |
-//! | `UUID()` | the same, and no log can repeat it |
+//! | `NOW()` | the replica's wall clock, in microseconds, read once per transaction |
+//! | `RAND()` | the replica's random stream, as an integer below one million |
+//! | `UUID()` | the replica's random stream, in a way that no log can reproduce |
 //! | a column with `AUTO_INCREMENT` | a counter in the replica's memory |
-//! | `NEXTVAL` | a counter in the database, which a mere `SELECT` moves |
-//! | `LIMIT`, where no `ORDER BY` says of which rows | the order in which the replica happens to [hold](super::store) them |
+//! | `NEXTVAL` | a counter in the database, which even a `SELECT` advances |
+//! | `LIMIT` without an `ORDER BY` that determines the rows | the order in which the replica happens to [store](super::store) the rows |
 //!
-//! # What SQL has and this does not
+//! # Differences from SQL
 //!
-//! `NULL` (a column that nothing is said about holds 0 or an empty text), `OR`, joins, subqueries, fractions, and a
-//! planner: rows are found by a unique column that `WHERE` compares with a value, or by looking at all of them.
+//! The language has no `NULL`, `OR`, joins, subqueries or fractions. An unspecified column holds 0
+//! or an empty string. There is also no query planner. Rows are found through a unique column that
+//! `WHERE` compares with a value, or otherwise by a full scan.
 //!
 //! # Bounds
 //!
-//! [`TEXT_BYTES_MAX`], [`STATEMENTS_MAX`], [`COLUMNS_MAX`], [`PARTS_MAX`]: no text takes the parser, or who executes what it
-//! found, deeper than they allow.
+//! [`TEXT_BYTES_MAX`], [`STATEMENTS_MAX`], [`COLUMNS_MAX`] and [`PARTS_MAX`] limit the size and
+//! nesting depth of any input to the parser and the executor.
 
 mod parser;
 #[cfg(test)]
@@ -47,31 +49,31 @@ use std::sync::Arc;
 
 pub use parser::parse;
 
-/// The longest text of one transaction, in bytes.
+/// The maximum length of a transaction's text, in bytes.
 pub const TEXT_BYTES_MAX: usize = 256 * 1024;
-/// The most statements of one transaction.
+/// The maximum number of statements in a transaction.
 pub const STATEMENTS_MAX: usize = 1_000;
-/// The most columns of a table.
+/// The maximum number of columns in a table.
 pub const COLUMNS_MAX: usize = 64;
-/// The most values, columns and calls that one expression is made of.
+/// The maximum number of values, columns and calls in an expression.
 pub const PARTS_MAX: usize = 64;
-/// The longest name, in bytes.
+/// The maximum length of a name, in bytes.
 pub const NAME_BYTES_MAX: usize = 64;
 
 /// The name of a table, a column or a sequence.
 pub type Name = Arc<str>;
 
-/// What a column holds in one row.
+/// The value of a column in one row.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Value {
-    /// A whole number.
+    /// An integer.
     Int(i64),
-    /// A text.
+    /// A string.
     Text(Arc<str>),
 }
 
 impl Value {
-    /// What it is.
+    /// Returns the type of the value.
     pub const fn kind(&self) -> ColumnKind {
         match self {
             Self::Int(_) => ColumnKind::Int,
@@ -80,7 +82,7 @@ impl Value {
     }
 }
 
-/// The bare number or text.
+/// Formats the number or string without quotes.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -90,17 +92,17 @@ impl fmt::Display for Value {
     }
 }
 
-/// What a column may hold.
+/// The type of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ColumnKind {
-    /// Whole numbers of 64 bits.
+    /// A 64-bit integer column.
     Int,
-    /// Texts.
+    /// A string column.
     Text,
 }
 
 impl ColumnKind {
-    /// What a column holds that nothing was said about.
+    /// Returns the default value for a column of this type.
     pub fn nothing(self) -> Value {
         match self {
             Self::Int => Value::Int(0),
@@ -108,7 +110,7 @@ impl ColumnKind {
         }
     }
 
-    /// Its word in the language.
+    /// Returns the keyword for this type.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Int => "INT",
@@ -117,164 +119,167 @@ impl ColumnKind {
     }
 }
 
-/// What a column is to its table.
+/// The constraint on a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum ColumnRole {
-    /// Any value, any number of times.
+    /// The column is unconstrained and may contain duplicates.
     Plain,
     /// No two rows have the same value.
     Unique,
-    /// Rows are known by it, and no two have the same.
+    /// The column is the primary key, which uniquely identifies each row.
     Key,
-    /// The same, and who says no value gets the next number.
+    /// The column is an auto-incrementing primary key. A row inserted without a value gets the next
+    /// number.
     CountingKey,
 }
 
 /// A column of a table.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Column {
-    /// Its name.
+    /// The column's name.
     pub name: Name,
-    /// What it holds.
+    /// The column's type.
     pub kind: ColumnKind,
-    /// What it is to the table.
+    /// The constraint on the column.
     pub role: ColumnRole,
 }
 
-/// A table: its name and columns, at least one.
+/// The definition of a table, which has a name and at least one column.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Schema {
-    /// Its name.
+    /// The column's name.
     pub name: Name,
-    /// Its columns, in order.
+    /// The table's columns, in order.
     pub columns: Vec<Column>,
 }
 
 impl Schema {
-    /// Where the column of this name stands.
+    /// Returns the index of the column with the given name.
     pub fn column(&self, name: &str) -> Option<usize> {
         self.columns.iter().position(|column| *column.name == *name)
     }
 
-    /// Where the primary key stands; `None` where rows are known by all that they hold.
+    /// Returns the index of the primary key column, or `None` if rows are identified by all their
+    /// values.
     pub fn key(&self) -> Option<usize> {
         let is_key = |it: &Column| matches!(it.role, ColumnRole::Key | ColumnRole::CountingKey);
         self.columns.iter().position(is_key)
     }
 
-    /// Whether no two rows have the same in this column.
+    /// Returns whether the values in this column must be unique.
     pub fn is_unique(&self, column: usize) -> bool {
         self.columns[column].role != ColumnRole::Plain
     }
 }
 
-/// A statement and the text that it was.
+/// A parsed statement and its source text.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Statement {
-    /// What it asks for.
+    /// The operation that the statement requests.
     pub asks: Asks,
-    /// Its text, without what stands around it.
+    /// The statement's source text, without any surrounding text.
     pub text: Arc<str>,
 }
 
-/// What a statement asks for.
+/// The operation that a statement requests.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Asks {
-    /// A new table.
+    /// Creates a table.
     CreateTable(Schema),
-    /// One more column.
+    /// Adds a column to a table.
     AddColumn(Name, Column),
-    /// A new sequence.
+    /// Creates a sequence.
     CreateSequence(Name),
-    /// A rule for what of a table followers get; see [`triggers`](super::triggers).
+    /// Creates a trigger, which determines which changes to a table are sent to followers. See
+    /// [`triggers`](super::triggers).
     CreateTrigger(Trigger),
-    /// New rows.
+    /// Inserts rows.
     Insert(Insert),
-    /// Other values in rows that are there.
+    /// Updates existing rows.
     Update {
-        /// Which rows.
+        /// The rows to update.
         rows: Selection,
-        /// Which columns get what.
+        /// The columns to set, with their new values.
         sets: Vec<(Name, Expression)>,
     },
-    /// Rows away.
+    /// Deletes rows.
     Delete(Selection),
-    /// Values out of rows.
+    /// Selects values from rows.
     Select {
-        /// Which rows; `None`: out of none, once.
+        /// The rows to read, or `None` to evaluate the expressions once without a table.
         rows: Option<Selection>,
-        /// What of each.
+        /// The values to return for each row.
         what: Columns,
     },
 }
 
-/// What a `SELECT` gives.
+/// The output of a `SELECT`.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Columns {
-    /// Everything.
+    /// All columns.
     All,
-    /// How many rows there are.
+    /// The number of rows.
     Count,
-    /// These.
+    /// The values of the given expressions.
     These(Vec<Expression>),
 }
 
-/// What is inserted.
+/// An `INSERT` or `REPLACE` statement.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Insert {
-    /// Where.
+    /// The table to insert into.
     pub table: Name,
-    /// The columns that are given.
+    /// The columns for which values are given.
     pub columns: Vec<Name>,
-    /// Their values, a row each.
+    /// The values for those columns, with one list per row.
     pub rows: Vec<Vec<Expression>>,
-    /// What becomes of a row with the same primary key.
+    /// The action to take if a row with the same primary key exists.
     pub existing: Existing,
 }
 
-/// What becomes of a row that has the primary key of a new one.
+/// The action to take if an existing row has the same primary key as a new row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Existing {
-    /// `INSERT`: it stays, and nothing is inserted.
+    /// The existing row is kept and nothing is inserted (`INSERT`).
     Refuses,
-    /// `REPLACE`: the new one takes its place.
+    /// The new row replaces the existing row (`REPLACE`).
     Yields,
 }
 
-/// Which rows of a table a statement is about.
+/// The rows of a table to which a statement applies.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Selection {
-    /// The table.
+    /// The table's name.
     pub table: Name,
-    /// What must be true of them, all of it.
+    /// The conditions, all of which a row must satisfy.
     pub conditions: Vec<Comparison>,
-    /// In which order they come; where it says nothing they come as the replica holds them.
+    /// The sort order. Rows that compare equal are returned in the replica's storage order.
     pub order: Vec<(Name, Direction)>,
-    /// The first so many.
+    /// The maximum number of rows.
     pub limit: Option<u64>,
 }
 
-/// Which way rows are ordered.
+/// A sort direction.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Direction {
-    /// From the smallest up.
+    /// Smallest value first.
     Ascending,
-    /// From the greatest down.
+    /// Largest value first.
     Descending,
 }
 
-/// Two values and how they must compare.
+/// A comparison between two expressions.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Comparison {
-    /// The one.
+    /// The left operand.
     pub left: Expression,
-    /// How.
+    /// The comparison operator.
     pub relation: Relation,
-    /// The other.
+    /// The right operand.
     pub right: Expression,
 }
 
-/// How two values may compare.
+/// A comparison operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Relation {
     /// `=`
@@ -291,12 +296,12 @@ pub enum Relation {
     GreaterOrEqual,
 }
 
-/// Something that has a value.
+/// An expression that evaluates to a value.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Expression {
-    /// A number or a text.
+    /// A literal number or string.
     Value(Value),
-    /// What the row has in a column.
+    /// The value of a column in the current row.
     Column(Name),
     /// `NOW()`
     Now,
@@ -306,11 +311,11 @@ pub enum Expression {
     Uuid,
     /// `NEXTVAL('…')`
     NextValue(Name),
-    /// Made of two others.
+    /// A binary operation on two expressions.
     Calculated(Box<(Self, Operator, Self)>),
 }
 
-/// What is made of two values.
+/// A binary operator.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Hash)]
 pub enum Operator {
     /// `+`
@@ -321,58 +326,61 @@ pub enum Operator {
     Multiply,
     /// `%`
     Remainder,
-    /// `||`: one text behind the other.
+    /// `||` (string concatenation)
     Join,
 }
 
-/// What of a table's changes followers get, and what they do where they hold something else.
+/// A rule that determines which changes to a table are sent to followers, and how the followers
+/// resolve conflicts.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub struct Trigger {
-    /// The table.
+    /// The table's name.
     pub table: Name,
-    /// It fires for rows of which this is true, all of it.
+    /// The conditions, all of which a row must satisfy for the trigger to fire.
     pub conditions: Vec<Comparison>,
-    /// What a follower does whose row is not what the leader's was.
+    /// The rule that a follower applies if its row differs from the leader's old row.
     pub conflict: Conflict,
 }
 
-/// Whose row stays where a follower holds another than its leader held.
+/// The rule that decides which row to keep when a follower's row differs from the leader's old row.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Hash)]
 pub enum Conflict {
-    /// `KEEP SOURCE`: the leader's.
+    /// Keeps the leader's row (`KEEP SOURCE`).
     #[default]
     Source,
-    /// `KEEP TARGET`: the follower's.
+    /// Keeps the follower's row (`KEEP TARGET`).
     Target,
-    /// `KEEP GREATER column`: that with the greater value there; the leader's where they are the same.
+    /// Keeps the row with the greater value in the column, or the leader's row on a tie
+    /// (`KEEP GREATER column`).
     Greater(Name),
 }
 
-/// A text that is no transaction.
+/// A syntax error in the text of a transaction.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{found} at character {}, where {expected} should be", .at + 1)]
 pub struct SyntaxError {
-    /// Where, in characters from 0.
+    /// The position of the error, in characters, starting at 0.
     pub at: usize,
-    /// What stands there.
+    /// A description of the input found at that position.
     pub found: String,
-    /// What could stand there.
+    /// A description of the input expected at that position.
     pub expected: String,
 }
 
 impl Statement {
-    /// Whether it says that it only reads. (A `SELECT` that calls `NEXTVAL` says so, and does not.)
+    /// Returns whether the statement is a `SELECT`. A `SELECT` that calls `NEXTVAL` is not actually
+    /// read-only.
     pub const fn is_select(&self) -> bool {
         matches!(self.asks, Asks::Select { .. })
     }
 
-    /// Whether it can't change anything: any replica may answer it.
+    /// Returns whether the statement is read-only, so that any replica can execute it.
     pub fn only_reads(&self) -> bool {
         let counts = |it: &Expression| matches!(it, Expression::NextValue(_));
         self.is_select() && !self.calls(&counts)
     }
 
-    /// Whether it makes or alters a table, a sequence or a trigger.
+    /// Returns whether the statement creates or alters a table, a sequence or a trigger.
     pub const fn defines(&self) -> bool {
         matches!(
             self.asks,
@@ -383,7 +391,8 @@ impl Statement {
         )
     }
 
-    /// The table or sequence that it is about; `None` for a `SELECT` out of no table.
+    /// Returns the table or sequence that the statement refers to, or `None` for a `SELECT` without
+    /// a table.
     pub fn table(&self) -> Option<&Name> {
         match &self.asks {
             Asks::CreateTable(Schema { name, .. }) => Some(name),
@@ -395,7 +404,7 @@ impl Statement {
         }
     }
 
-    /// The rows that are there already and that it is about.
+    /// Returns the selection of existing rows to which the statement applies, if it has one.
     pub const fn selection(&self) -> Option<&Selection> {
         match &self.asks {
             Asks::Update { rows, .. } | Asks::Delete(rows) => Some(rows),
@@ -404,7 +413,7 @@ impl Statement {
         }
     }
 
-    /// Whether any part of any of its expressions is such.
+    /// Returns whether any subexpression in the statement satisfies `is_such`.
     pub fn calls(&self, is_such: &dyn Fn(&Expression) -> bool) -> bool {
         let has = |it: &Expression| it.has(is_such);
         let conditions = self.selection().map_or(&[][..], |rows| &rows.conditions);
@@ -423,7 +432,7 @@ impl Statement {
 }
 
 impl Expression {
-    /// Whether it is such, or has a part that is.
+    /// Returns whether the expression or any of its subexpressions satisfies `is_such`.
     pub fn has(&self, is_such: &dyn Fn(&Self) -> bool) -> bool {
         is_such(self)
             || match self {
@@ -433,7 +442,7 @@ impl Expression {
     }
 }
 
-/// A text as the language writes it, in quotes.
+/// Returns `text` as a quoted string literal.
 pub fn quoted(text: &str) -> String {
     format!("'{}'", text.replace('\'', "''"))
 }

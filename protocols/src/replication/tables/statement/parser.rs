@@ -1,4 +1,4 @@
-//! From a text to statements.
+//! The parser, which turns text into statements.
 
 use std::sync::Arc;
 
@@ -9,12 +9,13 @@ use super::{
     STATEMENTS_MAX, Schema, Selection, Statement, SyntaxError, TEXT_BYTES_MAX, Trigger, Value,
 };
 
-/// Words that can't be names, since a statement goes on with them.
+/// Keywords that cannot be used as names, because the parser would mistake them for the next part
+/// of the statement.
 const RESERVED: &[&str] = &[
     "and", "asc", "by", "desc", "from", "limit", "on", "order", "set", "values", "where",
 ];
 
-/// What binds loosest comes first.
+/// The binary operators, grouped from lowest to highest precedence.
 const OPERATORS: &[&[(&str, Operator)]] = &[
     &[("||", Operator::Join)],
     &[("+", Operator::Add), ("-", Operator::Subtract)],
@@ -31,10 +32,10 @@ const RELATIONS: &[(&str, Relation)] = &[
     (">=", Relation::GreaterOrEqual),
 ];
 
-/// Reads a transaction: one statement or more.
+/// Parses a transaction of one or more statements.
 ///
 /// # Errors
-/// The first thing that is wrong with it, and where.
+/// Returns the first syntax error, with its position.
 pub fn parse(text: &str) -> Result<Vec<Statement>, SyntaxError> {
     if text.len() > TEXT_BYTES_MAX {
         let found = format!("a text of {} bytes", text.len());
@@ -67,7 +68,7 @@ struct Parser<'a> {
     text: &'a str,
     tokens: Vec<Placed<'a>>,
     next: usize,
-    /// Parts of the expression that is being read.
+    /// The number of parts in the expression that is being parsed.
     parts: usize,
 }
 
@@ -81,7 +82,7 @@ impl Parser<'_> {
         }
     }
 
-    /// Takes a word of the language, if it comes next.
+    /// Consumes the keyword `word` if it is the next token.
     fn takes_word(&mut self, word: &str) -> bool {
         let is_it = matches!(
             self.tokens.get(self.next),
@@ -91,7 +92,7 @@ impl Parser<'_> {
         is_it
     }
 
-    /// Takes a sign, if it comes next.
+    /// Consumes the symbol `sign` if it is the next token.
     fn takes(&mut self, sign: &str) -> bool {
         let is_it = matches!(
             self.tokens.get(self.next),
@@ -101,7 +102,7 @@ impl Parser<'_> {
         is_it
     }
 
-    /// These words, one after the other.
+    /// Consumes the given sequence of keywords.
     fn words(&mut self, words: &[&str]) -> Read<()> {
         for word in words {
             if !self.takes_word(word) {
@@ -135,7 +136,7 @@ impl Parser<'_> {
         }
     }
 
-    /// At least one, with commas between them.
+    /// Parses a comma-separated list of one or more items.
     fn list<T>(&mut self, mut one: impl FnMut(&mut Self) -> Read<T>) -> Read<Vec<T>> {
         let mut list = vec![one(self)?];
         while self.takes(",") {
@@ -315,7 +316,7 @@ impl Parser<'_> {
             self.sign(")")?;
             Columns::Count
         } else {
-            // A column may be called `count`.
+            // Backtrack, because a column may be named `count`.
             self.next = before;
             Columns::These(self.list(Self::expression)?)
         };
@@ -393,7 +394,7 @@ impl Parser<'_> {
         self.operation(0)
     }
 
-    /// Parts that are joined by operators which bind as tightly as `level` says, or more.
+    /// Parses an expression whose operators have a precedence of at least `level`.
     fn operation(&mut self, level: usize) -> Read<Expression> {
         let Some(operators) = OPERATORS.get(level) else {
             return self.operand();
@@ -432,7 +433,7 @@ impl Parser<'_> {
         Ok(Expression::Value(value))
     }
 
-    /// A column, or a call.
+    /// Parses a column name or a function call.
     fn named(&mut self) -> Read<Expression> {
         let before = self.next;
         let name = self.name("a column, a function or a value")?;

@@ -37,7 +37,7 @@ fn statements_say_what_they_ask_for() {
         rows.conditions[0].right,
         Expression::Value(Value::Text("it's".into()))
     );
-    // What is multiplied is multiplied first, and the rest goes from the left to the right.
+    // Multiplication takes precedence, and the other operators associate from left to right.
     let Expression::Calculated(parts) = &sets[0].1 else {
         panic!("it is calculated");
     };
@@ -118,7 +118,7 @@ proptest! {
         let _ = parse(&text);
     }
 
-    /// Closer to what it understands.
+    /// Uses sequences of real tokens, which are closer to valid input than random text is.
     #[test]
     fn no_words_make_the_parser_panic(
         words in prop::collection::vec(prop::sample::select(vec![

@@ -1,26 +1,26 @@
-//! Words, numbers, texts and signs of a statement.
+//! The tokenizer, which splits a statement into words, numbers, strings and symbols.
 
 use super::{SyntaxError, quoted};
 
-/// One of them.
+/// A lexical token.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Token<'a> {
-    /// A word of the language, or a name.
+    /// A keyword or a name.
     Word(&'a str),
-    /// A whole number, without a sign.
+    /// An unsigned integer literal.
     Number(i64),
-    /// What stood in quotes.
+    /// The contents of a quoted string.
     Text(String),
     /// One of [`SIGNS`].
     Sign(&'static str),
 }
 
-/// The signs; of two that begin alike the longer comes first.
+/// The symbols. If one is a prefix of another, the longer symbol comes first.
 const SIGNS: [&str; 16] = [
     "||", "<>", "!=", "<=", ">=", "<", ">", "=", "(", ")", ",", ";", "+", "-", "*", "%",
 ];
 
-/// A token, and where it begins and ends, in bytes.
+/// A token with its start and end offsets, in bytes.
 #[derive(Clone, Debug)]
 pub(super) struct Placed<'a> {
     pub(super) token: Token<'a>,
@@ -29,7 +29,7 @@ pub(super) struct Placed<'a> {
 }
 
 impl Token<'_> {
-    /// For messages.
+    /// Formats the token for an error message.
     pub(super) fn shown(&self) -> String {
         match self {
             Self::Word(word) => format!("`{word}`"),
@@ -40,7 +40,7 @@ impl Token<'_> {
     }
 }
 
-/// An error at a byte of a text.
+/// Creates a syntax error at the given byte offset in `text`.
 pub(super) fn error_at(text: &str, byte: usize, found: String, expected: &str) -> SyntaxError {
     SyntaxError {
         at: text[..byte].chars().count(),
@@ -49,7 +49,7 @@ pub(super) fn error_at(text: &str, byte: usize, found: String, expected: &str) -
     }
 }
 
-/// Takes a text apart.
+/// Splits a text into tokens.
 pub(super) fn tokens(text: &str) -> Result<Vec<Placed<'_>>, SyntaxError> {
     let mut tokens = Vec::new();
     let mut at = 0;
@@ -99,7 +99,7 @@ fn number(text: &str, at: usize) -> Result<(Token<'_>, usize), SyntaxError> {
     }
 }
 
-/// A text in quotes, in which two quotes stand for one.
+/// Reads a quoted string, in which two consecutive quotes represent one.
 fn quoted_text(text: &str, at: usize) -> Result<(Token<'_>, usize), SyntaxError> {
     let mut found = String::new();
     let mut rest = &text[at + 1..];

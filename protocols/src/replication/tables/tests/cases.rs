@@ -1,4 +1,4 @@
-//! What a log can't do on the other side, and each planted bug.
+//! Tests of the limitations of each log format, and of each planted bug.
 
 use seedbed_sim::{CrashPolicy, Disk, Halt, NodeId, Outcome};
 
@@ -24,7 +24,7 @@ fn planted(log: LogKind, engines: &[EngineKind], planted: Planted) -> Cluster {
     Cluster::new(&settings, &engines, CrashPolicy::Keep)
 }
 
-/// Why nodes have stopped.
+/// Returns the reasons for which nodes have halted.
 fn halts(cluster: &Cluster) -> Vec<String> {
     cluster.halts().map(Halt::to_string).collect()
 }
@@ -96,7 +96,8 @@ fn who_can_lead_depends_on_the_log() {
     }
 }
 
-/// The engine drops its log once nobody lacks anything. A follower with a new disk lacks it all, and is told.
+/// The engine discards its log once every follower has caught up. A follower with a new disk needs
+/// the whole log, and is notified that the log is no longer available.
 #[test]
 fn a_follower_that_needs_what_the_engine_has_dropped_is_lost() {
     let mut setup = EngineSetup::from(EngineKind::Lsm);
@@ -132,7 +133,8 @@ fn a_follower_that_needs_what_the_engine_has_dropped_is_lost() {
     );
 }
 
-/// Whether, for a crash at some disk operation of the leader, a client was told that something is done that is not.
+/// Returns whether a leader crash at any disk operation can lose a transaction that was
+/// acknowledged to a client.
 fn takes_back(bug: Planted) -> bool {
     (1..12).any(|operation| {
         let settings = Settings {
@@ -158,7 +160,8 @@ fn acknowledging_before_the_sync_takes_back_what_clients_were_told() {
     assert!(!takes_back(Planted::Nothing));
 }
 
-/// Whether, for a crash at some disk operation of the follower, it does a transaction twice, or never.
+/// Returns whether a follower crash at any disk operation can cause a transaction to be applied
+/// twice or not at all.
 fn does_not_do_it_once(bug: Planted) -> bool {
     (1..12).any(|operation| {
         let mut cluster = planted(LogKind::Statements, &[EngineKind::Lsm; 2], bug);
@@ -179,7 +182,8 @@ fn a_position_that_is_not_written_with_the_rows_does_a_transaction_twice() {
     assert!(!does_not_do_it_once(Planted::Nothing));
 }
 
-/// Whether replicas differ after statements whose calls got something, and after one that is unsafe.
+/// Returns two flags: whether the replicas diverge after statements that call non-deterministic
+/// functions, and whether they diverge after an unsafe statement.
 fn diverges(log: LogKind, bug: Planted) -> (bool, bool) {
     let mut cluster = planted(log, &[EngineKind::Lsm; 2], bug);
     for text in [
@@ -215,7 +219,7 @@ fn each_kind_of_log_diverges_where_it_says() {
     }
 }
 
-/// Whether replicas differ after this statement about a table with the rows 1 and 2.
+/// Returns whether the replicas diverge after running `statement` on a table with rows 1 and 2.
 fn diverges_on(log: LogKind, statement: &str) -> bool {
     let mut cluster = cluster(log, &[EngineKind::Lsm; 2]);
     for text in [
@@ -245,7 +249,7 @@ fn statements_repeat_no_identifier_and_a_mixed_log_holds_rows_for_it() {
             assert_eq!(diverges_on(log, statement), expected, "{log:?} {statement}");
         }
     }
-    // What is drawn is repeated.
+    // The follower reuses the leader's random values.
     let draws = "UPDATE t SET luck = RAND() WHERE id = 1";
     assert!(!diverges_on(LogKind::StatementsWithValues, draws));
 }

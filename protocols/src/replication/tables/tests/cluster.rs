@@ -1,4 +1,4 @@
-//! A cluster under the hand-driven host, and what tests ask about it.
+//! A cluster running in the manual test harness, with helpers for inspecting it.
 
 use std::collections::BTreeMap;
 
@@ -14,10 +14,10 @@ use crate::storage::EngineSetup;
 
 pub(super) const LEADER: NodeId = NodeId(0);
 
-/// What a replica holds, as checkers see it.
+/// A replica's contents, as checkers see them.
 pub(super) type Contents = BTreeMap<String, String>;
 
-/// Replicas, of which n0 leads, and one client behind them.
+/// A test cluster that consists of the replicas, with n0 as their leader, and one client node.
 #[derive(Clone)]
 pub(super) struct Cluster {
     pub(super) host: Harness<Node>,
@@ -25,7 +25,7 @@ pub(super) struct Cluster {
 }
 
 impl Cluster {
-    /// A replica on each of these engines, booted and come to rest.
+    /// Creates a replica for each engine, boots the cluster and runs it until it is idle.
     pub(super) fn new(settings: &Settings, engines: &[EngineSetup], crash: CrashPolicy) -> Self {
         let replicas = settings.replicas.iter().zip(engines);
         let mut configs: Vec<_> = replicas
@@ -47,7 +47,7 @@ impl Cluster {
         (0..self.client.0).map(NodeId)
     }
 
-    /// Asks for a transaction, of the leader or of the replica that is named.
+    /// Submits a transaction to the replica `at`, or to the leader by default.
     pub(super) fn execute(&mut self, text: &str, at: Option<NodeId>) -> RequestId {
         let operation = Operation::Execute {
             table: Bytes::new(),
@@ -56,7 +56,8 @@ impl Cluster {
         self.host.request(self.client, Request::new(operation, at))
     }
 
-    /// The same, and lets everything happen. What came of it: the answer, or why there is none.
+    /// Submits a transaction and processes all events. Returns the response, or the reason why
+    /// there is none.
     pub(super) fn run(&mut self, text: &str) -> Result<String, &'static str> {
         let id = self.execute(text, None);
         self.host.drain();
@@ -69,7 +70,7 @@ impl Cluster {
         }
     }
 
-    /// How a request ended, if it has.
+    /// Returns the outcome of a request, or `None` if it has not completed.
     pub(super) fn outcome(&self, request: RequestId) -> Option<Outcome<Reply>> {
         self.host.events.iter().find_map(|event| match event {
             Event::Replied { id, outcome, .. } if *id == request => Some(outcome.clone()),
@@ -89,7 +90,7 @@ impl Cluster {
         process.positions().expect("it is a replica")
     }
 
-    /// What a replica that is up holds.
+    /// Returns the contents of a running replica.
     pub(super) fn contents(&self, id: NodeId) -> Contents {
         let mut node = self.host.node(id).clone();
         node.disk.disarm_crash();
@@ -100,7 +101,7 @@ impl Cluster {
         rows.map(|(key, value)| (text(key), text(value))).collect()
     }
 
-    /// The rows in which followers differ from the leader.
+    /// Returns the rows in which followers differ from the leader.
     pub(super) fn differing(&self) -> Vec<String> {
         let leads = self.contents(LEADER);
         let mut differing = Vec::new();
@@ -117,7 +118,8 @@ impl Cluster {
         differing
     }
 
-    /// Boots what is down, and lets everything happen until the leader has nothing more to tell.
+    /// Boots any nodes that are down, and processes events until the leader has nothing more to
+    /// send.
     pub(super) fn settle(&mut self) {
         for id in self.host.ids() {
             self.host.node_mut(id).disk.disarm_crash();
@@ -126,7 +128,8 @@ impl Cluster {
             }
         }
         self.host.drain();
-        // What was lost shows at the first heartbeat. Who had asked before waits, and asks again at the next.
+        // The first heartbeat reveals any lost entries. If a follower has already requested those
+        // entries, it waits until the next heartbeat before requesting them again.
         for _ in 0..3 {
             self.host
                 .wait(Settings::new(1, Default::default()).ask_again_after);
@@ -139,7 +142,8 @@ impl Cluster {
     }
 }
 
-/// One line on a message, for scripts: records in words, and what they take.
+/// Returns a one-line description of a message for golden scripts, including its records and their
+/// size.
 pub(super) fn described(message: &Message) -> String {
     match message {
         Message::Execute { call, text } => format!("execute {text} ({call})"),

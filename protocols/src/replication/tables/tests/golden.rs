@@ -1,19 +1,21 @@
-//! Golden scripts: commands, `---`, and what came of them.
+//! Golden scripts, in which commands are followed by `---` and their expected output.
 //!
-//! To write the answers anew: `UPDATE_GOLDEN=1 cargo test -p seedbed-protocols tables::tests::golden`, then read the difference.
+//! To regenerate the expected output, run `UPDATE_GOLDEN=1 cargo test -p seedbed-protocols
+//! tables::tests::golden`, then review the diff.
 //!
-//! Nodes are n0 (leads), n1 and the client n2. The first lines say `# log KIND`, and may say `# engines KIND KIND`.
+//! The nodes are the leader n0, the follower n1 and the client n2. A script begins with
+//! `# log KIND`, and optionally `# engines KIND KIND`.
 //!
 //! ```text
-//! STATEMENT …                the client executes it, and everything happens that comes of it
-//! at NODE STATEMENT …        the same at another replica than the leader
-//! only STATEMENT …           the client sends it, and nothing else happens
-//! deliver FROM TO            the oldest message from one node to another
-//! drain                      delivers everything
-//! timer NODE KIND            fires the node's earliest timer of a kind
-//! wait MILLIS                lets time pass
+//! STATEMENT …                the client executes the statement, and all resulting events are processed
+//! at NODE STATEMENT …        does the same at the given replica instead of the leader
+//! only STATEMENT …           the client sends the statement, but no events are processed
+//! deliver FROM TO            delivers the oldest message from one node to another
+//! drain                      delivers all messages
+//! timer NODE KIND            fires the node's earliest timer of the given kind
+//! wait MILLIS                advances time
 //! crash NODE | boot NODE
-//! state                      where the replicas stand, and what they hold
+//! state                      prints each replica's status and contents
 //! ```
 
 use std::fmt::Write as _;
@@ -52,7 +54,7 @@ impl Runner {
         }
     }
 
-    /// Runs one line and says what came of it.
+    /// Runs one script line and returns its output.
     fn run(&mut self, line: &str) -> String {
         let (command, rest) = line.split_once(' ').unwrap_or((line, ""));
         let words: Vec<&str> = rest.split(' ').collect();
@@ -90,7 +92,8 @@ impl Runner {
         self.said()
     }
 
-    /// What nodes said since the last command. That a follower has applied what it was sent is said each time, and left out.
+    /// Formats the events that the nodes have produced since the last command. Omits the routine
+    /// reports in which followers confirm that they have applied entries.
     fn said(&mut self) -> String {
         let events = std::mem::take(&mut self.cluster.host.events);
         let lines: Vec<String> = events.iter().filter_map(shown).collect();
@@ -138,7 +141,7 @@ fn shown(event: &Event<super::super::Node>) -> Option<String> {
             Outcome::Fail(reason) => format!("fail {}", reason.name()),
             Outcome::Info(reason) => format!("info {}", reason.name()),
         },
-        // What it says is what is sent next.
+        // This note only duplicates the next message that is sent.
         Event::Noted {
             note: super::super::Note::Logged { .. },
             ..

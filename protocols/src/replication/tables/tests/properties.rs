@@ -1,5 +1,5 @@
-//! What holds whatever happens: random transactions, messages that are lost, repeated or overtaken, crashes, also in the middle
-//! of a handler, and with any legal state of the disk after them.
+//! Properties that must hold under random transactions and faults. Messages are lost, duplicated
+//! and reordered. Nodes can crash, even in the middle of a handler, leaving any legal disk state.
 
 use std::collections::BTreeMap;
 
@@ -10,18 +10,19 @@ use super::super::{LogKind, Settings};
 use super::cluster::{Cluster, LEADER};
 use crate::storage::{EngineKind, EngineSetup};
 
-/// How much a statement leaves open.
+/// The degree to which a statement is non-deterministic.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Leaves {
-    /// Nothing: any replica with the same rows does the same.
+    /// The statement is deterministic, so it has the same effect on any replica with the same rows.
     Nothing,
-    /// What its calls get, and which numbers rows get.
+    /// The results of function calls and the auto-increment numbers may vary.
     Values,
-    /// Which rows it is about, or what no log repeats.
+    /// The affected rows may vary, or the statement uses values that no log format can reproduce.
     Rows,
 }
 
-/// Statements, and how much each leaves open. `#` stands for a small number.
+/// Statement templates with their degree of non-determinism. `#` is a placeholder for a small
+/// number.
 const STATEMENTS: &[(Leaves, &str)] = &[
     (
         Leaves::Nothing,
@@ -68,7 +69,8 @@ const STATEMENTS: &[(Leaves, &str)] = &[
     (Leaves::Rows, "DELETE FROM t WHERE RAND() % 3 = 0"),
 ];
 
-/// What happens next. Numbers choose among what there is, modulo how much that is.
+/// One step of a random run. Each number is taken modulo the number of available options to select
+/// one of them.
 #[derive(Clone, Debug)]
 enum Step {
     Execute { statement: u8, number: u8 },
@@ -114,7 +116,7 @@ fn setup() -> impl Strategy<Value = Setup> {
     let all = (log, engine(), engine(), prop::sample::select(policies));
     all.prop_map(|(log, leads, follows, crash)| Setup {
         log,
-        // An engine's log is of use to its like alone.
+        // An engine's log can be applied only by an engine of the same kind.
         engines: match log {
             LogKind::Engine => vec![leads; 3],
             _ => vec![leads, follows, leads],
@@ -123,7 +125,8 @@ fn setup() -> impl Strategy<Value = Setup> {
     })
 }
 
-/// How much statements may leave open where this log is to keep replicas the same.
+/// Returns the highest degree of non-determinism for which this kind of log keeps replicas
+/// identical.
 fn allowed(log: LogKind) -> Leaves {
     match log {
         LogKind::Statements => Leaves::Nothing,
@@ -135,7 +138,7 @@ fn allowed(log: LogKind) -> Leaves {
 struct Run {
     cluster: Cluster,
     statements: Vec<&'static str>,
-    /// Each transaction writes a token, by which it is known.
+    /// The token that each transaction writes to identify itself.
     tokens: BTreeMap<RequestId, usize>,
 }
 
@@ -165,7 +168,7 @@ impl Run {
         let host = &mut self.cluster.host;
         let in_flight = host.in_flight.len();
         let message = |draw: u8| usize::from(draw) % in_flight.max(1);
-        // The client stays up, so that every request has an answer to be looked at.
+        // The client never crashes, so that every request has an outcome to check.
         let replica = |draw: u8| NodeId(u32::from(draw) % 3);
         match *step {
             Step::Execute { statement, number } => {
