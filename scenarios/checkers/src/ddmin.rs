@@ -1,15 +1,17 @@
-//! Delta debugging: the fewest of some things that still do something together.
+//! Delta debugging, which finds a minimal subset of items that still has some property.
 //!
-//! Zeller and Hildebrandt's *ddmin* (Simplifying and Isolating Failure-Inducing Input, IEEE TSE 28(2), 2002), without the
-//! step that keeps one piece alone: it takes away pieces, first large ones and then smaller ones, as long as what is left
-//! still does it. Scenarios are shrunk so, and the proofs of checkers
-//! ([witnesses](crate::checkers::witness)).
+//! This is Zeller and Hildebrandt's *ddmin* (Simplifying and Isolating Failure-Inducing Input, IEEE
+//! TSE 28(2), 2002), without the step that tests a single piece on its own. It removes large pieces
+//! and then smaller ones, as long as the remaining items still have the property. It is used to
+//! shrink scenarios and the proofs that checkers give ([witnesses](crate::checkers::witness)).
 
-/// Says which is the first of so many sub-lists, made when it is their turn, that still does it.
+/// A callback that returns the index of the first candidate list that still has the property. It
+/// receives the number of candidates and a function that builds each candidate on demand.
 pub type First<'a, T> = dyn FnMut(usize, &(dyn Fn(usize) -> Vec<T> + Sync)) -> Option<usize> + 'a;
 
-/// The fewest of `items` that still do it: nothing of what is returned can be left out by itself. All of `items` together
-/// do it, which is not tried. Late ones are left out first.
+/// Returns a minimal subset of `items` that still has the property, meaning that no single item can
+/// be removed from it. The full list is assumed to have the property, and is not tested. Later
+/// items are removed first.
 pub fn fewest<T: Clone + Sync>(items: Vec<T>, first: &mut First<'_, T>) -> Vec<T> {
     if items.is_empty() || first(1, &|_| Vec::new()).is_some() {
         return Vec::new();
@@ -20,7 +22,8 @@ pub fn fewest<T: Clone + Sync>(items: Vec<T>, first: &mut First<'_, T>) -> Vec<T
         let pieces_now = pieces.min(left.len());
         let without = |piece: usize| {
             let edge = |piece: usize| piece * left.len() / pieces_now;
-            // The last pieces first: what comes late is most often of no account.
+            // Try removing the last pieces first, because later items are the most likely to be
+            // irrelevant.
             let piece = pieces_now - 1 - piece;
             let kept = left[..edge(piece)].iter().chain(&left[edge(piece + 1)..]);
             kept.cloned().collect::<Vec<T>>()
@@ -41,7 +44,8 @@ pub fn fewest<T: Clone + Sync>(items: Vec<T>, first: &mut First<'_, T>) -> Vec<T
 mod tests {
     use super::*;
 
-    /// The fewest of the numbers below `count` that hold all of `needed`, and how many lists were tried.
+    /// Minimises the list of numbers below `count`, requiring that it still contains all of
+    /// `needed`. Returns the resulting list and the number of lists tried.
     fn search(count: u32, needed: &[u32]) -> (Vec<u32>, usize) {
         let mut tried = 0;
         let left = fewest((0..count).collect(), &mut |count, make| {

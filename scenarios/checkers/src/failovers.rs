@@ -1,4 +1,5 @@
-//! What each change of leader cost: for how long nobody could acknowledge writes, and which acknowledged ones it lost.
+//! The cost of each change of leader: how long no replica could acknowledge writes, and which
+//! acknowledged writes were lost.
 //!
 //! ```text
 //!            first lost write     crash   suspicion  election  its first entry is acknowledged
@@ -8,19 +9,23 @@
 //!                    │◄─── loss ───►│◄───────── outage ──────────►│
 //! ```
 //!
-//! - The **outage** begins when the old leader crashes, pauses or steps down, or takes in the first write that it never gets
-//!   to acknowledge; it ends when the new one has acknowledged the first entry of its reign, from when on it can
-//!   acknowledge a client's. What operators call RTO (recovery time objective) is a bound on it. While an old leader
-//!   goes on acknowledging there is no outage: there is a split brain instead, and how long it lasted is told.
-//! - The **loss window** goes from when the first write was acknowledged that the new leader does not have until the outage
-//!   begins: RPO (recovery point objective) is a bound on it.
-//! - What is lost may still be [parked](Parked) where it was cut off a log. No client finds it there, so it counts as lost; but
-//!   a person can have it back, and is told of it.
+//! - The **outage** begins when the old leader crashes, pauses or steps down, or accepts the first
+//!   write that it never acknowledges. It ends when the new leader has acknowledged the first entry
+//!   of its term, after which it can acknowledge client writes. The recovery time objective (RTO)
+//!   is a bound on the outage. While an old leader keeps acknowledging writes, there is no outage.
+//!   There is a split brain instead, and its duration is reported.
+//! - The **loss window** lasts from the acknowledgement of the first write that the new leader
+//!   lacks until the start of the outage. The recovery point objective (RPO) is a bound on it.
+//! - A lost write may still be [parked](Parked) on the replica that truncated it from its log.
+//!   Clients cannot read it there, so it counts as lost. An operator can still recover it, so it is
+//!   reported.
 //!
-//! Unlike [measures](crate::measures), which see what clients saw, this takes an onlooker: [`Reign`] says who led when, and
-//! with which log. So it tells loss exactly, write by write, also of those that something newer has overwritten since.
-//! The [outage that clients see](crate::measures::Availability) is the same one, whether they give up meanwhile or sit it out:
-//! longer by the time until they have found the new leader, and shorter where nobody asks, or where followers answer reads.
+//! Unlike [measures](crate::measures), which use only what clients saw, this analysis needs an
+//! outside observer. Each [`Reign`] records which replica led, when, and with which log. Loss is
+//! therefore determined exactly for each write, even if a newer write has since overwritten it. The
+//! [outage that clients see](crate::measures::Availability) is the same event, whether they time
+//! out or wait. However, it also includes the time that they take to find the new leader, and it
+//! appears shorter if there are no requests or if followers serve reads.
 
 use std::sync::Arc;
 
@@ -28,112 +33,118 @@ use seedbed_sim::{Instant, Span};
 
 use crate::history::{Function, History, Operation, Value};
 
-/// A replica that led, as an onlooker saw it.
+/// A leadership term, as seen by an outside observer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Reign {
     /// The leader's name.
     pub leader: Arc<str>,
-    /// The number of the reign: later ones have greater ones.
+    /// The term's number. Later terms have greater numbers.
     pub epoch: u64,
-    /// When it began to lead.
+    /// The time at which the term began.
     pub from: Instant,
-    /// When it led no more; `None`: it leads.
+    /// The time at which the term ended, or `None` if the replica is still the leader.
     pub to: Option<Instant>,
-    /// The epochs that its log had entries of when it began, its own with them, each with the last of these.
+    /// The epochs that had entries in the leader's log at the start of the term, including the
+    /// term's own epoch. Each is paired with the index of its last entry.
     pub ends: Arc<[(u64, u64)]>,
-    /// When somebody first took the leader before it for gone.
+    /// The time at which the previous leader was first suspected to have failed.
     pub suspected_at: Option<Instant>,
-    /// When it could first acknowledge a write; `None`: it never could.
+    /// The time at which the leader could first acknowledge a write, or `None` if it never could.
     pub able_at: Option<Instant>,
-    /// Since when nobody could by then; `able_at` itself where another leader still could, `None` where nobody ever had.
+    /// The start of the period before `able_at` in which no leader could acknowledge writes. This
+    /// equals `able_at` if another leader could still acknowledge writes, and is `None` if no
+    /// earlier leader was ever able to do so.
     pub nobody_since: Option<Instant>,
 }
 
 impl Reign {
-    /// The epoch of an entry that it acknowledged.
+    /// Returns the epoch of an entry that this leader acknowledged.
     fn epoch_of(&self, index: u64) -> u64 {
         let found = self.ends.iter().find(|(_, last)| index <= *last);
         found.map_or(self.epoch, |(epoch, _)| *epoch)
     }
 
-    /// Whether it began with this entry in its log.
+    /// Returns whether the leader's log contained this entry at the start of the term.
     fn has(&self, epoch: u64, index: u64) -> bool {
         let found = self.ends.iter().find(|(known, _)| *known == epoch);
         found.is_some_and(|(_, last)| index <= *last)
     }
 }
 
-/// A while in which an arbiter could appoint nobody, as an onlooker saw it.
+/// A period during which an arbiter could not appoint a leader, as seen by an outside observer.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Vacancy {
     /// The arbiter's name.
     pub arbiter: Arc<str>,
-    /// The epoch for which it sought a leader.
+    /// The epoch for which the arbiter was seeking a leader.
     pub epoch: u64,
-    /// Since when.
+    /// The start of the period.
     pub from: Instant,
-    /// When it appointed somebody, or waited for something else; `None`: never.
+    /// The time at which the arbiter appointed a leader or began waiting for something else, or
+    /// `None` if neither happened.
     pub to: Option<Instant>,
-    /// What it waited for, as a sentence without its end.
+    /// A description of what the arbiter was waiting for, as a sentence without a final full stop.
     pub waits_for: String,
 }
 
-/// An entry that a replica has cut off its log, and kept.
+/// An entry that a replica has truncated from its log but kept.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Parked {
     /// The replica's name.
     pub at: Arc<str>,
     /// The entry's epoch.
     pub epoch: u64,
-    /// Its place.
+    /// The entry's log index.
     pub index: u64,
 }
 
-/// A lost update that can be had back.
+/// A lost update that can be recovered.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Recoverable {
-    /// The replica that has kept it, by its name.
+    /// The name of the replica that kept the update.
     pub at: Arc<str>,
-    /// The key.
+    /// The key that was updated.
     pub key: Arc<str>,
-    /// What was written; `None`: the key was deleted.
+    /// The value written, or `None` if the key was deleted.
     pub value: Option<Value>,
 }
 
-/// A change of leader, and what it cost.
+/// A change of leader and its cost.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Failover {
-    /// Who led before; it may be the same replica.
+    /// The previous leader, which may be the same replica as the new leader.
     pub before: Arc<str>,
     /// The new leader.
     pub leader: Arc<str>,
-    /// Its epoch.
+    /// The new leader's epoch.
     pub epoch: u64,
-    /// When somebody first took the old leader for gone, where that was noted.
+    /// The time at which the old leader was first suspected to have failed, if that was recorded.
     pub suspected_at: Option<Instant>,
-    /// When the new leader began to lead.
+    /// The time at which the new leader's term began.
     pub elected_at: Instant,
-    /// Since when nobody could acknowledge writes, and until when; `None`: the new leader never could.
+    /// The start and end of the period in which no leader could acknowledge writes, or `None` if
+    /// the new leader was never able to acknowledge any.
     pub outage: Option<(Instant, Instant)>,
-    /// When a client first heard that the new leader had done its write.
+    /// The time at which a client first received an acknowledgement of a write from the new leader.
     pub first_write_at: Option<Instant>,
-    /// For how long another replica went on leading in an earlier epoch.
+    /// The time for which another replica continued to lead in an earlier epoch.
     pub two_led: Span,
-    /// Acknowledged updates that the new leader did not have.
+    /// The number of acknowledged updates that the new leader did not have.
     pub lost: u64,
-    /// When the first and the last of them were acknowledged.
+    /// The times at which the first and the last lost updates were acknowledged.
     pub lost_between: Option<(Instant, Instant)>,
-    /// Those of them that somebody has parked.
+    /// The lost updates that a replica has saved for manual recovery.
     pub parked: Vec<Recoverable>,
 }
 
 impl Failover {
-    /// For how long nobody could acknowledge writes.
+    /// Returns the time for which no leader could acknowledge writes.
     pub fn outage_length(&self) -> Option<Span> {
         self.outage.map(|(from, to)| to.since(from))
     }
 
-    /// The last stretch of acknowledged writes, some of which are gone; `None` where none is.
+    /// Returns the length of the loss window, which starts when the first lost write was
+    /// acknowledged. Returns `None` if no write was lost.
     pub fn loss_window(&self) -> Option<Span> {
         let (first, last) = self.lost_between?;
         let end = self.outage.map_or(last, |(from, _)| from.max(last));
@@ -141,8 +152,9 @@ impl Failover {
     }
 }
 
-/// The failovers of a run, by their epochs. The first leader is none, and neither is who leads until somebody first could
-/// acknowledge a write. O(operations), as long as what is lost is little. `parked` is what replicas have kept of what they cut off.
+/// Returns the failovers of a run, in epoch order. A term counts as a failover only if an earlier
+/// term was able to acknowledge writes. `parked` lists the truncated entries that replicas have
+/// kept. This takes O(operations) time if few updates are lost.
 pub fn failovers(history: &History, reigns: &[Reign], parked: &[Parked]) -> Vec<Failover> {
     let reigns = by_epoch(reigns);
     let first = reigns.iter().position(|reign| reign.able_at.is_some());
@@ -201,15 +213,15 @@ pub fn failovers(history: &History, reigns: &[Reign], parked: &[Parked]) -> Vec<
     found
 }
 
-/// Reigns in the order of their epochs.
+/// Returns the leadership terms sorted by epoch.
 pub fn by_epoch(reigns: &[Reign]) -> Vec<&Reign> {
     let mut reigns: Vec<&Reign> = reigns.iter().collect();
     reigns.sort_by_key(|reign| (reign.epoch, reign.from));
     reigns
 }
 
-/// If a failover lost this acknowledged update: the reign that acknowledged it, and the one that began without it. `reigns` are
-/// sorted [by epoch](by_epoch).
+/// If a failover lost the update, returns the term in which the update was acknowledged and the
+/// term that began without it. `reigns` must be sorted [by epoch](by_epoch).
 pub fn lost_between<'a>(
     reigns: &[&'a Reign],
     update: &Operation,
@@ -224,7 +236,7 @@ pub fn lost_between<'a>(
     ))
 }
 
-/// For how long an earlier leader went on leading beside this one.
+/// Returns the time for which an earlier leader continued to lead alongside this one.
 fn two_led(reign: &Reign, earlier: &[&Reign]) -> Span {
     let end = |it: &Reign| it.to.unwrap_or(Instant::NEVER);
     let others = earlier.iter().filter(|it| it.from <= reign.from);
@@ -232,7 +244,8 @@ fn two_led(reign: &Reign, earlier: &[&Reign]) -> Span {
     overlaps.max().unwrap_or_default()
 }
 
-/// In which reign an update was acknowledged, when its client heard of it, and its place in the log.
+/// Returns the index of the term in which an update was acknowledged, the time at which its client
+/// received the acknowledgement, and its log position.
 fn acknowledgement(reigns: &[&Reign], update: &Operation) -> Option<(usize, Instant, u64)> {
     let completed = update.completed.as_ref()?;
     let replica = completed.replica.as_deref()?;
@@ -241,8 +254,9 @@ fn acknowledgement(reigns: &[&Reign], update: &Operation) -> Option<(usize, Inst
     Some((reign, completed.at, completed.position))
 }
 
-/// The reign with which an entry was lost that was acknowledged in an earlier one: the first that did not have it, and
-/// after which none had it again. Reigns that never came to acknowledge anything decide nothing.
+/// Returns the term that lost an entry acknowledged in an earlier term. This is the earliest term
+/// from which the entry is permanently missing. Terms that could never acknowledge a write are
+/// ignored.
 fn lost_with(reigns: &[&Reign], acknowledged_in: usize, index: u64) -> Option<usize> {
     let epoch = reigns[acknowledged_in].epoch_of(index);
     let mut lost = None;
@@ -269,7 +283,7 @@ mod tests {
         Instant::from_millis(millis)
     }
 
-    /// Writes that were acknowledged: when, by whom, as which entry.
+    /// Builds a history of acknowledged writes, each given by its time, replica and log position.
     fn history(writes: &[(u64, &str, u64)]) -> History {
         let mut history = History::new();
         for (number, (at, replica, position)) in (0..).zip(writes) {
@@ -314,7 +328,8 @@ mod tests {
         }
     }
 
-    /// A leads from the beginning, and is down at 100 ms; B leads from 150 on, and has A's log up to entry 3.
+    /// Returns two leadership terms. Node A leads from the start and goes down at 100 ms. Node B
+    /// leads from 150 ms, and has A's log up to entry 3.
     fn a_then_b() -> [Reign; 2] {
         let b = Reign {
             suspected_at: Some(ms(140)),
@@ -360,7 +375,7 @@ mod tests {
             epoch,
             index,
         };
-        // The entry 5 of epoch 2 is another one, and was never lost.
+        // Entry 5 of epoch 2 is a different entry, which was never lost.
         let parked = [entry(2, 5), entry(1, 4), entry(1, 6)];
         let found = failovers(&history, &a_then_b(), &parked);
         let expected = Recoverable {
@@ -391,7 +406,8 @@ mod tests {
         assert_eq!(failovers(&History::new(), &[never, second], &[]), []);
     }
 
-    /// A does not hear of B for a while, and goes on acknowledging: all of that is lost.
+    /// Node A is unaware of the new leader B for a while and keeps acknowledging writes, all of
+    /// which are lost.
     #[test]
     fn two_leaders_at_once_lose_what_the_deposed_one_acknowledges() {
         let [mut a, mut b] = a_then_b();
@@ -407,7 +423,8 @@ mod tests {
         );
     }
 
-    /// B is gone before it could acknowledge anything, and A leads again with all that it had.
+    /// Node B fails before it can acknowledge anything, and node A becomes the leader again with
+    /// its complete log.
     #[test]
     fn what_a_later_leader_has_again_is_not_lost() {
         let [a, b] = a_then_b();
@@ -429,7 +446,8 @@ mod tests {
         assert_eq!(found[1].first_write_at, Some(ms(310)));
     }
 
-    /// Two failovers in a row lose each what its own leader did not have.
+    /// When two failovers occur in a row, each counts as lost only the writes that its own new
+    /// leader lacked.
     #[test]
     fn each_failover_answers_for_its_own_losses() {
         let [a, mut b] = a_then_b();

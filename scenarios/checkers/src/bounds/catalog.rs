@@ -1,4 +1,4 @@
-//! The measures by name.
+//! The catalogue of named measures.
 
 use super::{
     LogSeen, LsmSeen, MeasureEntry, ReplicaSeen, RunSeen, StartSeen, StorageSeen, TreeSeen, Unit,
@@ -9,18 +9,19 @@ use seedbed_sim::Span;
 
 use Measured::{Operations, Replica, Run};
 
-/// What a measure is of, and how it is taken; nothing where it has no meaning.
+/// The kind of subject that a measure applies to, with the function that computes it. The function
+/// returns `None` if the measure is not meaningful.
 #[derive(Clone, Copy, Debug)]
 pub enum Measured {
-    /// Of the run.
+    /// A measure of the whole run.
     Run(fn(&RunSeen<'_>) -> Option<u64>),
-    /// Of a replica.
+    /// A measure of one replica.
     Replica(fn(&ReplicaSeen) -> Option<u64>),
-    /// Of operations: of their latencies in nanoseconds, in ascending order.
+    /// A measure of operations, computed from their latencies in nanoseconds, in ascending order.
     Operations(fn(&[u64]) -> Option<u64>),
 }
 
-/// The measure of this name.
+/// Returns the measure with the given name.
 pub fn find(name: &str) -> Option<&'static MeasureEntry> {
     CATALOG.iter().find(|entry| entry.name == name)
 }
@@ -55,7 +56,7 @@ const fn ratio(name: &'static str, about: &'static str, of: Measured) -> Measure
     measure(Unit::Ratio, name, about, of)
 }
 
-/// All measures. A new one is one more line here.
+/// All measures. To add a measure, add an entry here.
 pub const CATALOG: &[MeasureEntry] = &[
     count(
         "acknowledged-writes-lost",
@@ -402,7 +403,8 @@ pub const CATALOG: &[MeasureEntry] = &[
     ),
 ];
 
-/// How a measure of outages is taken from those of reads or of writes alone; `None` for every other measure.
+/// Returns the function that computes an outage measure from the availability of only reads or only
+/// writes. Returns `None` if `name` is not an outage measure.
 pub(super) fn of_availability(name: &str) -> Option<fn(Availability) -> u64> {
     match name {
         "longest-outage" => Some(|it| it.longest_outage_ns),
@@ -417,19 +419,19 @@ fn availability(run: &RunSeen<'_>) -> Availability {
     Availability::of(&outages.map(|(outage, _)| outage).collect::<Vec<Outage>>())
 }
 
-/// `number` in thousandths of `of`.
+/// Returns the ratio of `number` to `of`, in thousandths.
 fn thousandths(number: u64, of: u64) -> Option<u64> {
     let thousandths = (u128::from(number) * 1000).checked_div(u128::from(of))?;
     Some(u64::try_from(thousandths).unwrap_or(u64::MAX))
 }
 
-/// The latency that so many thousandths of all don't exceed, by nearest rank.
+/// Returns the latency quantile at `per_mille` thousandths, by the nearest-rank method.
 fn quantile(ascending: &[u64], per_mille: usize) -> Option<u64> {
     let rank = (ascending.len() * per_mille).div_ceil(1000);
     ascending.get(rank.checked_sub(1)?).copied()
 }
 
-/// Of the reads of a run, where there are any that can be measured.
+/// Computes a staleness measure, if the run has any reads whose staleness can be measured.
 fn stalest(run: &RunSeen<'_>, take: fn(&Staleness) -> u64) -> Option<u64> {
     let staleness = measures::staleness(run.history)?;
     (staleness.reads > 0).then(|| take(&staleness))

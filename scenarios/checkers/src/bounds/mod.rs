@@ -1,28 +1,30 @@
-//! Bounds: what a scenario expects in numbers.
+//! Bounds, which are a scenario's numeric expectations.
 //!
-//! A checker says whether a guarantee held. Much of what there is to learn is a question of how much: how many bytes an
-//! engine writes for each byte that it is given, how long the slowest write takes, how far a follower falls behind. The
-//! [`CATALOG`] has such measures by name, and an `[[expect]]` of a scenario bounds one of them:
+//! A checker reports whether a guarantee held, but many questions are quantitative. Examples are
+//! how many bytes an engine writes per byte of input, how long the slowest write takes, and how far
+//! a follower falls behind. The [`CATALOG`] lists such measures by name, and an `[[expect]]` in a
+//! scenario puts a bound on one of them:
 //!
 //! ```text
-//!   measure = "write-amplification", node = "leader", at_least = 3.0       a number of one replica
-//!   measure = "written-bytes", node = "btree", at_least = 2.0, times_that_of = "lsm"       … beside another's
-//!   measure = "latency-p99", operation = "write", load = "fill", at_most = "5ms"           of what clients waited for
-//!   measure = "longest-outage", at_most = "200ms"                                          of the whole run
-//!   measure = "longest-outage", operation = "write", at_most = "1s"                        … of writes alone
+//!   measure = "write-amplification", node = "leader", at_least = 3.0                       for one replica
+//!   measure = "written-bytes", node = "btree", at_least = 2.0, times_that_of = "lsm"       relative to another replica
+//!   measure = "latency-p99", operation = "write", load = "fill", at_most = "5ms"           for client operations
+//!   measure = "longest-outage", at_most = "200ms"                                          for the whole run
+//!   measure = "longest-outage", operation = "write", at_most = "1s"                        for writes only
 //! ```
 //!
-//! | of | what is looked at |
+//! | subject | data used |
 //! |---|---|
-//! | the run | the history and the final contents, as [`measures`](crate::measures) do |
-//! | operations | the latencies of those that were acknowledged, from when they were meant to begin |
-//! | a replica | what an onlooker sees of it: its storage engine, its disk, its lag |
+//! | the run | the history and the final contents, as for [`measures`](crate::measures) |
+//! | operations | the latencies of acknowledged operations, measured from their intended start times |
+//! | a replica | its storage engine, disk and lag, as seen by an outside observer |
 //!
-//! The last are facts that a session [gathers](ReplicaSeen) when the run is over; a host that can't look into its replicas has
-//! none, and then nothing is judged. Unlike checkers, then, bounds do look into replicas: they are about what something costs,
-//! never about what was promised.
+//! A session [gathers](ReplicaSeen) the facts about replicas at the end of the run. A host that
+//! cannot inspect its replicas has no such facts, so those bounds are not checked. Unlike checkers,
+//! bounds do look inside replicas, because they concern costs rather than guarantees.
 //!
-//! All numbers are whole: counts, bytes, thousandths, nanoseconds. So they are the same on every platform, and a bound is met or not.
+//! All values are integers that represent counts, bytes, thousandths or nanoseconds. They are
+//! therefore the same on every platform, and it is always clear whether a bound is met.
 
 mod catalog;
 mod seen;
@@ -41,50 +43,51 @@ pub use seen::{
     Traffic, TreeSeen,
 };
 
-/// A measure by name.
+/// An entry in the catalogue of measures.
 #[derive(Clone, Copy, Debug)]
 pub struct MeasureEntry {
-    /// Its name.
+    /// The measure's name.
     pub name: &'static str,
-    /// One line on it.
+    /// A one-line description of the measure.
     pub about: &'static str,
-    /// What it is counted in.
+    /// The measure's unit.
     pub unit: Unit,
-    /// What it is of, and how it is taken.
+    /// The kind of subject that the measure applies to, and the function that computes it.
     pub of: Measured,
 }
 
 impl MeasureEntry {
-    /// Whether it measures outages. Such a measure is of the run, or of [`Subject::Operations`] with `read` or `write`.
+    /// Returns whether this is a measure of outages. Such a measure applies to the run, or to
+    /// [`Subject::Operations`] with `read` or `write`.
     pub fn measures_outages(&self) -> bool {
         catalog::of_availability(self.name).is_some()
     }
 }
 
-/// What a measure is counted in.
+/// The unit of a measure.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Unit {
-    /// Ones.
+    /// A plain count.
     Count,
-    /// Bytes.
+    /// A size in bytes.
     Bytes,
-    /// Thousandths.
+    /// A ratio in thousandths.
     Ratio,
-    /// Nanoseconds.
+    /// A duration in nanoseconds.
     Time,
 }
 
 /// A number and its unit.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Amount {
-    /// The number.
+    /// The numeric value.
     pub number: u64,
-    /// Of what.
+    /// The unit of the value.
     pub unit: Unit,
 }
 
 impl fmt::Display for Amount {
-    /// `1,234`, `1,234 bytes`, `3.02`, `1.5 ms`.
+    /// Formats the amount as `1,234`, `1,234 bytes`, `3.02` or `1.5 ms`, depending on its unit.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self.unit {
             Unit::Count => f.pad(&grouped(self.number)),
@@ -95,7 +98,8 @@ impl fmt::Display for Amount {
     }
 }
 
-/// Thousandths as a decimal number with at least one digit behind the point: `3.0`, `0.052`.
+/// Formats thousandths as a decimal number with at least one digit after the point, such as `3.0`
+/// or `0.052`.
 pub fn decimal(thousandths: u64) -> String {
     let fraction = format!("{:03}", thousandths % 1000);
     let fraction = match fraction.trim_end_matches('0') {
@@ -105,24 +109,25 @@ pub fn decimal(thousandths: u64) -> String {
     format!("{}.{fraction}", thousandths / 1000)
 }
 
-/// What a measure is taken of.
+/// The subject to which a measure applies.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Subject {
     /// The whole run.
     Run,
-    /// The replica of this name.
+    /// The replica with this name.
     Replica(String),
-    /// Operations.
+    /// A set of client operations.
     Operations {
-        /// `read`, `write` or `delete`; `None`: all of them.
+        /// The kind of operation (`read`, `write` or `delete`), or `None` for all kinds.
         function: Option<&'static str>,
-        /// Those of this load alone.
+        /// The workload to which the operations must belong, if any.
         load: Option<String>,
     },
 }
 
 impl fmt::Display for Subject {
-    /// As it stands behind a measure: ` of leader`, ` of writes of fill`; nothing for the run.
+    /// Formats the subject as a suffix to a measure's name, such as ` of leader` or
+    /// ` of writes of fill`. The suffix is empty for the whole run.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Self::Run => Ok(()),
@@ -135,31 +140,32 @@ impl fmt::Display for Subject {
     }
 }
 
-/// A measure and the bounds that it should keep.
+/// A measure and the limits within which it should stay.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Bound {
-    /// The measure, by its name in the [`CATALOG`].
+    /// The measure's name in the [`CATALOG`].
     pub measure: &'static str,
-    /// Of what.
+    /// The subject to measure.
     pub subject: Subject,
-    /// The replica that it is compared with: bounds are then thousandths of what is measured there.
+    /// The replica to compare with, if any. The limits are then in thousandths of that replica's
+    /// value.
     pub times_that_of: Option<String>,
-    /// What it should not be below, in the measure's unit.
+    /// The inclusive lower limit, in the measure's unit.
     pub at_least: Option<u64>,
-    /// What it should not exceed.
+    /// The inclusive upper limit.
     pub at_most: Option<u64>,
 }
 
 impl Bound {
-    /// The measure.
+    /// Returns the measure's entry in the catalogue.
     ///
     /// # Panics
-    /// When it is not in the catalog.
+    /// Panics if the measure is not in the catalogue.
     pub fn entry(&self) -> &'static MeasureEntry {
         find(self.measure).expect("a bound is of a measure of the catalog")
     }
 
-    /// The unit of its bounds.
+    /// Returns the unit of the limits.
     pub fn unit(&self) -> Unit {
         match self.times_that_of {
             Some(_) => Unit::Ratio,
@@ -169,7 +175,8 @@ impl Bound {
 }
 
 impl fmt::Display for Bound {
-    /// `write-amplification of leader is at least 3.0`, `latency-p99 of writes is at most 5 ms`.
+    /// Formats the bound as a statement, such as `write-amplification of leader is at least 3.0` or
+    /// `latency-p99 of writes is at most 5 ms`.
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "{}{}", self.measure, self.subject)?;
         let unit = self.unit();
@@ -189,16 +196,16 @@ impl fmt::Display for Bound {
     }
 }
 
-/// How a bound came out.
+/// The result of checking a bound.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BoundFact {
-    /// Whether it is kept; `None` where nothing could be measured.
+    /// Whether the bound was met, or `None` if nothing could be measured.
     pub met: Option<bool>,
-    /// What was measured, or why nothing was.
+    /// The measured value, or the reason why there is none.
     pub found: String,
 }
 
-/// Measures, and holds it against the bound.
+/// Computes a bound's measure and checks it against the limits.
 pub fn judge(bound: &Bound, run: &RunSeen<'_>) -> BoundFact {
     let one = match take(bound.entry(), &bound.subject, run) {
         Ok(number) => number,
@@ -236,13 +243,13 @@ fn is_within(bound: &Bound, number: u64) -> bool {
         && bound.at_most.is_none_or(|most| number <= most)
 }
 
-/// Takes a measure of a run that is over.
+/// Computes a measure for a finished run.
 ///
 /// # Errors
-/// Why there is nothing to measure, as half a sentence.
+/// Returns a clause that explains why there is nothing to measure.
 ///
 /// # Panics
-/// When the measure is not one of such a subject.
+/// Panics if the measure does not apply to this kind of subject.
 pub fn take(entry: &MeasureEntry, subject: &Subject, run: &RunSeen<'_>) -> Result<u64, String> {
     if let Some(take) = catalog::of_availability(entry.name)
         && let Subject::Operations { function, .. } = subject

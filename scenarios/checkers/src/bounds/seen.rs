@@ -1,4 +1,5 @@
-//! What measures are taken of: facts, without the run they are from.
+//! The input data for computing measures, in a form that is independent of the run that produced
+//! it.
 
 use seedbed_sim::Span;
 
@@ -6,39 +7,43 @@ use crate::failovers::Failover;
 use crate::history::{History, Operation};
 use crate::measures::{Loss, Typing};
 
-/// A run that is over.
+/// The facts about a finished run.
 #[derive(Clone, Copy, Debug)]
 pub struct RunSeen<'a> {
-    /// What clients saw.
+    /// The history of client operations.
     pub history: &'a History,
-    /// How many operations were meant to begin and never did: the run was over before a client was free.
+    /// The number of scheduled operations that never started, because the run ended before a client
+    /// was free.
     pub never_begun: u64,
-    /// How many acknowledged updates are gone, where that is known.
+    /// The count of acknowledged updates that were lost, if known.
     pub loss: Option<Loss>,
-    /// What became of the words that clients typed into texts, where any did.
+    /// Statistics on what happened to the words that clients typed into texts, if they typed any.
     pub typing: Option<Typing>,
-    /// When replicas did not hold the same, where they accept writes apart from each other.
+    /// The periods during which replicas had different contents. This applies only if replicas
+    /// accept writes independently.
     pub apart: Option<Apart>,
-    /// What all nodes together have sent, clients too; `None` where nobody counts it.
+    /// The total traffic sent by all nodes, including clients, or `None` if it is not counted.
     pub sent: Option<Traffic>,
-    /// What each change of leader cost; `None` where nobody can look into replicas.
+    /// The cost of each change of leader, or `None` if replicas cannot be inspected.
     pub failovers: Option<&'a [Failover]>,
-    /// How many keys replicas do not hold alike in the end, where that is known.
+    /// The number of keys on which replicas differ at the end, if known.
     pub differing: Option<u64>,
-    /// The replicas; `None` where nobody can look into them.
+    /// The facts about each replica, or `None` if replicas cannot be inspected.
     pub replicas: Option<&'a [ReplicaSeen]>,
 }
 
 impl RunSeen<'_> {
-    /// How many operations were acknowledged, and how many were not: refused, unknown, or never begun. Together they are what
-    /// was asked for.
+    /// Returns the number of acknowledged operations and the number of unacknowledged ones. An
+    /// unacknowledged operation was rejected, has an unknown outcome, or never started. The two
+    /// numbers add up to the number of operations requested.
     pub fn operations(&self) -> (u64, u64) {
         let all = self.history.operation_count() as u64 + self.never_begun;
         let served = self.history.operations().filter(|it| it.is_ok()).count() as u64;
         (served, all - served)
     }
 
-    /// How long acknowledged operations took, in nanoseconds from when they were meant to begin, in ascending order.
+    /// Returns the latencies of acknowledged operations in ascending order, in nanoseconds from
+    /// their intended start times.
     pub fn latencies(&self, function: Option<&str>, load: Option<&str>) -> Vec<u64> {
         let operations = self.history.operations().filter(|it| it.is_ok());
         let asked = operations.filter(|it| {
@@ -54,154 +59,157 @@ impl RunSeen<'_> {
     }
 }
 
-/// How long replicas did not all hold the same.
+/// Statistics on the periods during which replicas had different contents.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Apart {
-    /// How often.
+    /// The number of such periods.
     pub times: u64,
-    /// The longest time.
+    /// The length of the longest period.
     pub longest: Span,
-    /// All of them together.
+    /// The total length of all periods.
     pub total: Span,
 }
 
-/// What went over the network.
+/// The amount of network traffic.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Traffic {
-    /// Messages.
+    /// The number of messages.
     pub messages: u64,
-    /// Their bytes.
+    /// The total size of the messages, in bytes.
     pub bytes: u64,
 }
 
-/// A replica as an onlooker sees it at the end.
+/// The facts about a replica at the end of a run, as seen by an outside observer.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReplicaSeen {
-    /// Its name.
+    /// The replica's name.
     pub name: String,
-    /// How often it was restarted.
+    /// The number of times that the replica was restarted.
     pub restarts: u64,
-    /// Reads of clients that it answered.
+    /// The number of client reads that the replica served.
     pub reads: u64,
-    /// How far it was behind at worst; `None` where it does not follow.
+    /// The replica's maximum lag, or `None` if it is not a follower.
     pub lag: Option<LagSeen>,
-    /// Bytes of all messages that it has sent since the beginning of the run, answers to clients too.
+    /// The total size in bytes of all messages that the replica sent during the run, including
+    /// responses to clients.
     pub sent_bytes: u64,
-    /// What its disk has done since the beginning of the run, for the replicated log and all else.
+    /// The activity of the replica's disk over the whole run, including I/O for the replicated log.
     pub disk: DiskSeen,
-    /// Its replicated log; `None` where it is down.
+    /// The statistics of the replicated log, or `None` if the replica is down.
     pub log: Option<LogSeen>,
-    /// Its storage; `None` where it is down.
+    /// The statistics of the storage engine, or `None` if the replica is down.
     pub storage: Option<StorageSeen>,
 }
 
-/// How far a follower was behind.
+/// A follower's replication lag.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LagSeen {
-    /// Log entries that it lacked.
+    /// The number of log entries that the follower was missing.
     pub entries: u64,
-    /// Their bytes.
+    /// The total size, in bytes.
     pub bytes: u64,
-    /// How long the oldest of them had been in the log.
+    /// The time for which the oldest missing entry had been in the log.
     pub time: Span,
 }
 
-/// What a disk has done.
+/// Counters of a disk's activity.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct DiskSeen {
-    /// Read operations.
+    /// The number of read operations.
     pub reads: u64,
-    /// Bytes written.
+    /// The number of bytes written.
     pub written_bytes: u64,
-    /// Syncs of files and of the directory.
+    /// The number of file and directory syncs.
     pub syncs: u64,
 }
 
-/// What a replica has kept of its replicated log, since it last started.
+/// Statistics of a replica's replicated log since the replica last started.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LogSeen {
-    /// The most bytes.
+    /// The peak size of the log, in bytes.
     pub bytes_most: u64,
-    /// Places of followers that were given up.
+    /// The number of followers whose log slots were given up.
     pub slots_lost: u64,
-    /// Copies of another's state that it took.
+    /// The number of copies of another replica's state that this replica received.
     pub copies_taken: u64,
 }
 
-/// A storage engine. What is counted is counted since the replica last started.
+/// Statistics of a storage engine. Counters cover the time since the replica last started.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct StorageSeen {
     /// The engine's name.
     pub engine: String,
-    /// Bytes of keys and values given to it.
+    /// The total size in bytes of the keys and values passed to the engine.
     pub user_bytes: u64,
-    /// Bytes it wrote, for writes and for background work.
+    /// The number of bytes that the engine wrote, including background work.
     pub written_bytes: u64,
-    /// Bytes its files hold.
+    /// The total size of the engine's files, in bytes.
     pub stored_bytes: u64,
-    /// Bytes of live keys and values, where it knows.
+    /// The total size in bytes of the live keys and values, if the engine tracks it.
     pub live_bytes: Option<u64>,
-    /// Bytes it read to answer reads.
+    /// The number of bytes that the engine read from disk to serve reads.
     pub read_bytes: u64,
-    /// Bytes that those reads came to.
+    /// The number of bytes that the engine returned in response to reads.
     pub answered_bytes: u64,
-    /// Bytes of memory.
+    /// The engine's memory use, in bytes.
     pub memory_bytes: u64,
-    /// What only an LSM tree has.
+    /// The statistics specific to an LSM tree.
     pub lsm: Option<LsmSeen>,
-    /// What only B-trees have.
+    /// The statistics specific to B-trees.
     pub tree: Option<TreeSeen>,
-    /// How it last started.
+    /// The statistics of the replica's most recent start.
     pub start: StartSeen,
 }
 
-/// What there is to count about an LSM tree.
+/// Statistics of an LSM tree.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct LsmSeen {
-    /// Times that a writer had to wait for background work.
+    /// The number of times that a writer had to wait for background work.
     pub stalls: u64,
-    /// Bytes that writers read and wrote while they waited.
+    /// The number of bytes that stalled writers read and wrote.
     pub stalled_bytes: u64,
-    /// Sorted runs now.
+    /// The current number of sorted runs.
     pub runs: u64,
-    /// Tables now.
+    /// The current number of tables.
     pub tables: u64,
-    /// Blocks read from files.
+    /// The number of blocks read from files.
     pub block_reads: u64,
-    /// Times that a Bloom filter said no.
+    /// The number of Bloom filter checks that ruled out a key.
     pub filter_denied: u64,
-    /// Times that one said maybe, and the key was not there.
+    /// The number of Bloom filter checks that were false positives.
     pub filter_misled: u64,
-    /// Tables were made of memtables so often.
+    /// The number of memtables flushed to tables.
     pub flushes: u64,
-    /// Tables were merged so often.
+    /// The number of table merges.
     pub merges: u64,
 }
 
-/// What there is to count about a B-tree.
+/// Statistics of a B-tree.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TreeSeen {
-    /// Pages of the file.
+    /// The number of pages in the file.
     pub pages: u64,
-    /// Levels.
+    /// The number of levels in the tree.
     pub height: u64,
-    /// Bytes of keys and values in thousandths of the pages in use.
+    /// The fill factor in thousandths, which is the size of the keys and values relative to the
+    /// size of the pages in use.
     pub fill_per_mille: u64,
-    /// Pages that had to be read from the file.
+    /// The number of pages that had to be read from the file.
     pub page_reads: u64,
-    /// Checkpoints, where there is a redo log.
+    /// The number of checkpoints, if the tree has a redo log.
     pub checkpoints: Option<u64>,
 }
 
-/// How a replica last started.
+/// Statistics of a replica's most recent start.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct StartSeen {
-    /// How long it took.
+    /// The time that the replica took to start.
     pub took: Span,
-    /// Bytes that the engine read for it.
+    /// The number of bytes that the engine read during recovery.
     pub read_bytes: u64,
-    /// Bytes that the engine cut off the end of its log, torn by a crash.
+    /// The number of bytes that the engine truncated from the end of its log because a crash had
+    /// torn a write.
     pub torn_bytes: u64,
-    /// Entries of the replicated log that were applied again.
+    /// The number of entries in the replicated log that were reapplied.
     pub replayed: u64,
 }

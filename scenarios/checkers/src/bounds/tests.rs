@@ -157,7 +157,8 @@ fn amounts_are_told_in_their_units() {
     );
 }
 
-/// Ann writes twice, and Bob reads what she wrote first; then nobody is served for a while.
+/// Returns a history in which Ann writes twice, Bob reads her first value, and then there is an
+/// outage.
 fn a_stale_read_and_an_outage() -> History {
     let mut sketch = Sketch::new();
     sketch.does(0, write("a"));

@@ -1,18 +1,23 @@
-//! **Availability**: whoever asks is served, within bounds.
+//! **Availability**: every request is served, within given limits.
 //!
-//! Three promises with numbers in them, each judged where its number is given:
-//! - `outage`: no [outage](crate::measures::availability) takes longer, whatever goes wrong;
-//! - `recovery`: so long after the last fault was lifted everything works again: what is sent later, and ends before the next
-//!   fault begins, succeeds. An operation that had to queue since the fault is judged by when it was sent: it is no excuse
-//!   that its turn came late. What operators call RTO;
-//! - `failures`: no more operations are refused, or end without anybody knowing how, while a fault holds (in a history that
-//!   does not say when faults held: at all).
+//! The guarantee has three numeric limits, each of which is checked only if it is given:
+//! - `outage` is the maximum length of any [outage](crate::measures::availability), regardless of
+//!   the faults.
+//! - `recovery` is the time allowed for recovery after the last fault is lifted, which operators
+//!   call the RTO. Every operation that is sent after this time, and ends before the next fault
+//!   begins, must succeed. An operation that has been queued since the fault is checked according
+//!   to when it was sent, so having waited does not excuse a failure.
+//! - `failures` is the maximum number of operations that are rejected or have an unknown outcome
+//!   while a fault is active. If the history does not record when faults were active, the limit
+//!   applies to the whole history.
 //!
-//! Reads that succeed do not excuse writes that fail, or the other way round: `outage` covers [both](all_outages). The check can also be
-//! [restricted](CatalogEntry::restricted_to) to reads or to writes, and then ignores all other operations.
+//! Successful reads do not compensate for failed writes, or vice versa, so `outage` covers
+//! [both](all_outages). The check can also be [restricted](CatalogEntry::restricted_to) to reads or
+//! to writes, in which case it ignores all other operations.
 //!
-//! Judged by the history, and by [when faults held](super::Disturbance): that is decided from outside, like the
-//! operations themselves, and no replica is asked. `recovery` is not judged where nobody wrote that down. O(n log n).
+//! The check uses the history and the [times of faults](super::Disturbance). Like the operations
+//! themselves, faults are inputs to the run, so no replica is consulted. `recovery` is not checked
+//! if the times of faults were not recorded. The check takes O(n log n) time.
 
 use seedbed_sim::{Instant, Span};
 
@@ -22,10 +27,11 @@ use crate::measures::{Access, Outage, all_outages, outages_of};
 use super::story::{clock, object, tell, user};
 use super::{CatalogEntry, Disturbance, JudgeKind, Question, Ruling, Term, Unsupported, Witness};
 
-/// No more operations of one outage are told than this.
+/// The maximum number of operations described for one outage.
 const TOLD_MAX: usize = 4;
 
-/// The check for reads alone and for writes alone. They are variants of one guarantee, so the catalog does not list them.
+/// The checks for reads only and for writes only. They are variants of a single guarantee, so the
+/// catalogue does not list them.
 pub(super) const RESTRICTED: &[CatalogEntry] = &[
     CatalogEntry {
         name: "availability-of-reads",
@@ -42,14 +48,16 @@ pub(super) const RESTRICTED: &[CatalogEntry] = &[
 ];
 
 impl CatalogEntry {
-    /// The same check for reads or for writes alone; `None` if it has no such variant.
+    /// Returns the variant of this check for reads only or writes only, or `None` if there is no
+    /// such variant.
     pub fn restricted_to(&self, access: Access) -> Option<&'static Self> {
         RESTRICTED
             .iter()
             .find(|it| it.restriction() == Some((self.name, access)))
     }
 
-    /// The name of the check that this one restricts, and to which operations; `None` if it is not restricted.
+    /// Returns the name of the unrestricted check and the operations to which this variant is
+    /// restricted, or `None` if it is not restricted.
     pub fn restriction(&self) -> Option<(&'static str, Access)> {
         let (name, nouns) = self.name.split_once("-of-")?;
         Some((name, Access::from_noun(nouns.strip_suffix('s')?)?))
@@ -113,9 +121,9 @@ fn check_only(question: &Question<'_>, access: Option<Access>) -> Result<Ruling,
 
 struct Judge<'a> {
     question: &'a Question<'a>,
-    /// The operations that count; `None` for all.
+    /// The kind of operation to check, or `None` for all operations.
     access: Option<Access>,
-    /// All that ended and was not served, in order of its end.
+    /// The operations that ended without being served, in order of completion.
     failed: Vec<&'a Operation>,
 }
 
@@ -144,13 +152,13 @@ impl<'a> Judge<'a> {
     }
 
     fn too_long(&self, outage: Outage, access: Option<Access>, most: Span) -> Witness {
-        // Some of them may have been given up only after others were served again.
+        // Some of the outage's operations may have timed out only after service had resumed.
         let within = self.failed.iter().filter(|it| {
             includes(access, it) && ended(it) >= outage.from && it.intended_at <= outage.to
         });
         let mut within: Vec<OperationId> = within.map(|it| it.id).collect();
         if within.is_empty() {
-            // The clients sat the outage out.
+            // No operation failed, so the clients waited until the outage ended.
             let hung = self.question.history.operations().filter(|it| {
                 includes(access, it)
                     && it.is_ok()
@@ -211,7 +219,8 @@ impl<'a> Judge<'a> {
         Some(self.told(one_too_many, from, to, summary, reason))
     }
 
-    /// What failed although it began later than it should take to recover from all faults.
+    /// Returns a witness for each operation that failed even though it started after the recovery
+    /// period of every earlier fault had ended.
     fn recovery(&self, most: Span) -> Result<Vec<Witness>, String> {
         if self.faults().is_empty() {
             return Err("no fault is known to have ended".to_owned());
@@ -239,7 +248,8 @@ impl<'a> Judge<'a> {
         Ok(told.collect())
     }
 
-    /// The first and the last of some operations, and the faults that held meanwhile.
+    /// Builds a witness from the first and last few of `operations`, and the faults that were
+    /// active at the time.
     fn told(
         &self,
         operations: &[OperationId],
@@ -290,12 +300,13 @@ fn ended(operation: &Operation) -> Instant {
     completed.expect("only what has ended is looked at").at
 }
 
-/// From when to when no fault held, after the first of them; `None`: to the end.
+/// Returns the fault-free periods after the first fault. An end of `None` means that the period
+/// lasts until the end of the run.
 fn clear_stretches(faults: &[Disturbance]) -> Vec<(Instant, Option<Instant>)> {
     let mut faults: Vec<&Disturbance> = faults.iter().collect();
     faults.sort_by_key(|it| it.from);
     let mut clear = Vec::new();
-    // Until when those that have begun so far hold.
+    // This is the time at which the last of the faults seen so far ends.
     let mut held_to = Some(Instant::ZERO);
     for (index, fault) in faults.iter().enumerate() {
         if index > 0 && held_to.is_some_and(|to| to < fault.from) {

@@ -1,12 +1,15 @@
-//! **Consistent prefix**: who sees a write sees all that it depends on, then and later.
+//! **Consistent prefix**: a session that sees a write also sees everything that the write depends
+//! on, both in that read and in later reads.
 //!
-//! *DDIA, chapter 5: if a sequence of writes happens in a certain order, then anyone reading those writes sees them appear
-//! in the same order. Terry, Replicated Data Consistency Explained Through Baseball, 2013: a reader sees an ordered
-//! sequence of writes, starting with the first.* Of a store with one log that would be a prefix of the log. With several
-//! partitions, or several leaders, there is no one log, and the order that readers can tell is that of dependency: a write
-//! depends on what its session had read and written before it, and on what that depends on (`co` of
-//! [causal consistency](super::causal)). So, with Viotti and Vukolić's `vis`: whatever `co` puts before a write that was
-//! visible to a read is visible to it and to all later reads of its session:
+//! *DDIA, chapter 5: if a sequence of writes happens in a certain order, then anyone reading those
+//! writes sees them appear in the same order. Terry, Replicated Data Consistency Explained Through
+//! Baseball, 2013: a reader sees an ordered sequence of writes, starting with the first.* In a
+//! store with a single log, this means a prefix of the log. With several partitions or leaders
+//! there is no single log, and the only order that readers can observe is dependency order. A write
+//! depends on the earlier reads and writes of its session, and transitively on their dependencies
+//! (`co` in [causal consistency](super::causal)). In terms of Viotti and Vukolić's `vis`, any write
+//! that `co` orders before a write visible to a read is also visible to that read, and to all later
+//! reads in its session:
 //!
 //! ```text
 //!   Mr Poons     writes question                 vis ; so|rd→rd ⊆ vis     co|wr→wr ; vis ⊆ vis
@@ -14,9 +17,11 @@
 //!   the observer reads answer, reads question: nothing        (DDIA, figure 5-5)
 //! ```
 //!
-//! A read breaks it when it returns the initial value of a key of which a write had to be visible, or a write that
-//! depends-before another one of its key that had to be. It is what causal consistency says of *others'* writes: a session need
-//! not see its own. Time O(n · chains), memory two clocks an operation, counted against the budget.
+//! A read violates the guarantee if it returns the initial value of a key although a write to that
+//! key had to be visible. A read also violates it by returning a write that precedes, in dependency
+//! order, another write to the key that had to be visible. This is causal consistency applied only
+//! to *other* sessions' writes, so a session need not see its own. The check takes O(n · chains)
+//! time. It stores two clocks per operation, and this memory counts against the budget.
 
 use super::acts::{Acts, Judged, Objects, Role, Source, describe, settle};
 use super::causal::order::{CausalOrder, NoOrder, links, tell_pattern};
@@ -29,7 +34,7 @@ const GUARANTEE: &str = "consistent-prefix";
 /// See the [module](self).
 ///
 /// # Errors
-/// Never, as it is: what it does not know it leaves undecided.
+/// Currently never returns an error. Unsupported input gives an undecided result.
 pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let bytes = question.setting.budget.bytes;
     settle(question, Objects::Registers, |history, acts, _| {
@@ -44,7 +49,8 @@ fn judge(history: &History, acts: &Acts, bytes: u64) -> Judged {
         Err(NoOrder::Violated(witness)) => return (Ok(vec![*witness]), states),
         Err(NoOrder::TooBig(reason)) => return (Err(reason), states),
     };
-    // What each read has been shown: its sources, and all that they depend on.
+    // For each read, track the writes that it has seen, which are the writes that it read from and
+    // all their dependencies.
     let mut seen = order.clocks.forgetting();
     let mut found = Vec::new();
     for (read, act) in acts.all.iter().enumerate() {
@@ -66,7 +72,8 @@ fn judge(history: &History, acts: &Acts, bytes: u64) -> Judged {
         let Some(newer) = newer else {
             continue;
         };
-        // The first of the session's reads to which it was visible. Who has a thousand proofs needs it for one.
+        // Find the session's first read to which the write was visible. This search is needed for
+        // only one proof, even if there are thousands of violations.
         let is_before = |earlier: &usize| {
             let other = &acts.all[*earlier];
             let mut source = other.source().into_iter();

@@ -1,7 +1,9 @@
-//! **Convergence**: once the world is healed and replication has come to rest, all live replicas hold the same.
+//! **Convergence**: once all faults are healed and replication has settled, all live replicas have
+//! the same contents.
 //!
-//! Judged by the [final contents](FinalState). For each key that any of them holds, all values (or absences) of the replicas
-//! that are there for it are compared: O(replicas × keys). Not judged while replication goes on.
+//! The check uses the [final contents](FinalState). For each key that any replica holds, it
+//! compares the value, or its absence, across all replicas responsible for that key. This takes
+//! O(replicas × keys) time. There is no verdict while replication is still in progress.
 
 use seedbed_sim::Instant;
 

@@ -1,14 +1,15 @@
-//! What may have made a key absent.
+//! Tracks the deletes that could explain why a key is absent.
 //!
-//! A read that finds nothing names no operation: any delete may be behind it. For each key this keeps just what decides
-//! whether there is one that can stand after a given update in some legal order.
+//! A read that finds nothing does not identify an operation, because any delete could be the cause.
+//! For each key, this module keeps just enough state to decide whether some delete can follow a
+//! given update in a legal order.
 
 use std::sync::Arc;
 
 use crate::history::pages::Pages;
 use crate::history::{Completion, Function, History, KeyId, OperationId, Place};
 
-/// The deletes of all keys so far, by key.
+/// The deletes seen so far, by key.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Deletes {
     keys: Pages<Arc<KeyDeletes>>,
@@ -16,36 +17,38 @@ pub(super) struct Deletes {
 
 #[derive(Clone, Debug, Default)]
 struct KeyDeletes {
-    /// A delete whose outcome stays unknown may take effect at any time from its invocation on.
+    /// Whether any delete has an unknown outcome. Such a delete may take effect at any time after
+    /// its invocation.
     any_unknown: bool,
-    /// The latest place at which an acknowledged delete may have taken effect.
+    /// The latest position in the history at which an acknowledged delete may have taken effect.
     last_acknowledged: Option<Place>,
-    /// Deletes that have not ended.
+    /// The deletes that have not completed.
     open: Vec<OperationId>,
-    /// Reads that only open deletes explain.
+    /// The reads that are explained only by open deletes.
     suspended: Vec<AbsentRead>,
 }
 
-/// A read that found nothing after an update that it had to see.
+/// A read that found nothing, although it had to see an earlier update.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) struct AbsentRead {
     pub(super) read: OperationId,
-    /// The update that it had to see.
+    /// The update that the read had to see.
     pub(super) floor: OperationId,
-    /// The earlier read that had shown it, where that is why.
+    /// The earlier read that returned the update, if that earlier read is the reason why the update
+    /// had to be visible.
     pub(super) shown_by: Option<OperationId>,
 }
 
 impl Deletes {
-    /// Takes note of an update that begins.
+    /// Records the invocation of an update.
     pub(super) fn begin(&mut self, history: &History, id: OperationId) {
         if history.operation(id).function == Function::Delete {
             self.of_key(history.key_id(id)).open.push(id);
         }
     }
 
-    /// Takes note of an update that has ended. Returns the reads that nothing explains any more, because it was a
-    /// delete and failed.
+    /// Records the completion of an update. If it was a delete that failed, returns the reads that
+    /// are no longer explained.
     pub(super) fn end(&mut self, history: &History, id: OperationId) -> Vec<AbsentRead> {
         let operation = history.operation(id);
         if operation.function != Function::Delete {
@@ -59,15 +62,16 @@ impl Deletes {
             Some(Completion::Fail(_)) => return deletes.take_unexplained(history),
             None => unreachable!("{id:?} has not ended"),
         }
-        // It happened, or may have: whoever read before it began is not helped, everybody else is.
+        // The delete took effect, or may have done so. It therefore explains every read except
+        // those that ended before the delete began.
         deletes
             .suspended
             .retain(|absent| history.completed(absent.read) < Some(history.invoked(id)));
         Vec::new()
     }
 
-    /// Whether no delete explains that a read found nothing. A read that only open deletes explain is held back until
-    /// they end.
+    /// Returns `true` if no delete can explain why a read found nothing. If only incomplete deletes
+    /// can explain the read, the decision is deferred until they complete.
     pub(super) fn refute(&mut self, history: &History, absent: AbsentRead) -> bool {
         let deletes = self.of_key(history.key_id(absent.read));
         if deletes.any_unknown || deletes.last_acknowledged > Some(history.invoked(absent.floor)) {

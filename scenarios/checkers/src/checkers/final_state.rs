@@ -1,4 +1,4 @@
-//! What the replicas hold in the end, for the checkers that declare that they see it.
+//! The final contents of the replicas, for the checkers that declare that they need them.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -7,69 +7,72 @@ use bytes::Bytes;
 
 use crate::history::Value;
 
-/// The contents of the live replicas after all faults were lifted and replication came to rest.
+/// The contents of the live replicas after all faults have been lifted and replication has settled.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct FinalState {
-    /// Why replication did not come to rest (`it was still going on after 60 s`), so that contents mean nothing yet.
-    /// `None` when it did.
+    /// The reason why replication did not settle, such as `it was still going on after 60 s`, or
+    /// `None` if it did. The contents are not meaningful unless replication settled.
     pub unsettled: Option<String>,
     /// The replicas that are up, in the scenario's order.
     pub replicas: Vec<ReplicaContents>,
-    /// What clients got that asked again after that; `None` where nobody could ask.
+    /// The results of the probes that clients sent afterwards, or `None` if probing was not
+    /// possible.
     pub probes: Option<Vec<Probe>>,
 }
 
-/// What a client got that asked once more, when everything was healed.
+/// The result of a request that a client sent after all faults were healed.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Probe {
-    /// The client, by name.
+    /// The client's name.
     pub client: Arc<str>,
-    /// What it asked for: `a write`.
+    /// A description of the request, such as `a write`.
     pub asked: String,
-    /// What it got instead of an acknowledgement, if so.
+    /// A description of the failure, or `None` if the request was acknowledged.
     pub failure: Option<String>,
 }
 
-/// Keys from one on, up to another; all keys by default.
+/// A half-open range of keys. The default range contains all keys.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct KeyRange {
-    /// The first of them.
+    /// The inclusive lower bound.
     pub from: Arc<str>,
-    /// The first that is not one of them; `None`: there is none.
+    /// The exclusive upper bound, or `None` if there is no upper bound.
     pub to: Option<Arc<str>>,
 }
 
 impl KeyRange {
-    /// Whether a key is one of them.
+    /// Returns whether the range contains `key`.
     pub fn holds(&self, key: &str) -> bool {
         *self.from <= *key && self.to.as_ref().is_none_or(|to| *key < **to)
     }
 
-    /// Whether no key is one of them.
+    /// Returns whether the range contains no keys.
     fn is_empty(&self) -> bool {
         self.to.as_deref() == Some("")
     }
 }
 
-/// What one replica holds.
+/// The contents of one replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ReplicaContents {
-    /// Its name.
+    /// The replica's name.
     pub name: Arc<str>,
-    /// The keys that it is there for. That it lacks others means nothing. Where each key has replicas of its own, this range holds no key:
-    /// it is there for those that are in `contents`, and has nothing under those that are [`Value::Null`] there.
+    /// The range of keys that the replica is responsible for. The absence of other keys is not
+    /// significant. If each key has its own set of replicas, this range is empty. The replica is
+    /// then responsible for the keys in `contents`, where [`Value::Null`] marks a key for which it
+    /// has no value.
     pub keys: KeyRange,
-    /// Its keys and values. Replicas that hold the same may share them.
+    /// The replica's keys and values. Replicas with identical contents may share this map.
     pub contents: Arc<BTreeMap<Arc<str>, Value>>,
 }
 
 impl ReplicaContents {
-    /// Whether it is there for a key.
+    /// Returns whether the replica is responsible for `key`.
     pub fn is_there_for(&self, key: &str) -> bool {
         self.keys.holds(key) || (self.keys.is_empty() && self.contents.contains_key(key))
     }
 
-    /// What it holds under a key.
+    /// Returns the replica's value for `key`.
     pub fn get(&self, key: &str) -> Option<&Value> {
         let is_missing = |it: &Value| self.keys.is_empty() && *it == Value::Null;
         self.contents.get(key).filter(|it| !is_missing(it))
@@ -77,7 +80,7 @@ impl ReplicaContents {
 }
 
 impl FinalState {
-    /// Adds what a replica holds, in the order of keys; `value` reads what stands under one.
+    /// Adds a replica's contents, given as rows in key order. `value` decodes each stored value.
     pub fn add(
         &mut self,
         name: &str,
@@ -103,8 +106,9 @@ impl FinalState {
         });
     }
 
-    /// Each key has replicas of its own, which `replicas_of` names: what others hold of it means nothing. `used` are the keys that clients
-    /// have used, which may be gone everywhere.
+    /// Assigns each key to the replicas that `replicas_of` names, and ignores copies on other
+    /// replicas. `used` lists the keys that clients have used, which may be missing from every
+    /// replica.
     pub fn place<'a>(
         &mut self,
         used: impl Iterator<Item = Arc<str>>,
@@ -125,13 +129,15 @@ impl FinalState {
         }
     }
 
-    /// Whether all replicas hold the same: then there is nothing to compare. Quick where they share it.
+    /// Returns whether all replicas have identical contents, so that there is nothing to compare.
+    /// This is fast if they share the same map.
     pub fn is_alike(&self) -> bool {
         let mut pairs = self.replicas.windows(2);
         pairs.all(|it| it[0].keys == it[1].keys && it[0].contents == it[1].contents)
     }
 
-    /// The keys that those replicas do not hold alike that are there for them, in order. O(replicas × keys).
+    /// Returns the keys on which the responsible replicas differ, in order. This takes O(replicas ×
+    /// keys) time.
     pub fn differing_keys(&self) -> Vec<&Arc<str>> {
         if self.is_alike() {
             return Vec::new();
@@ -146,13 +152,13 @@ impl FinalState {
         keys.into_iter().collect()
     }
 
-    /// The replicas that are there for a key.
+    /// Returns the replicas that are responsible for `key`.
     pub fn replicas_of<'a>(&'a self, key: &'a str) -> impl Iterator<Item = &'a ReplicaContents> {
         let replicas = self.replicas.iter();
         replicas.filter(move |replica| replica.is_there_for(key))
     }
 
-    /// Why nothing can be judged by these contents, where that is so.
+    /// Returns the reason why these contents cannot be checked, if there is one.
     pub(super) fn why_not_judged(&self) -> Option<String> {
         if let Some(reason) = &self.unsettled {
             return Some(format!("the replicas did not settle: {reason}"));

@@ -1,8 +1,9 @@
-//! Keeps abbreviated values apart in a proof.
+//! Fingerprints, which distinguish abbreviated values in a proof.
 //!
-//! Stories drop padding and cut long values, so two different values could look equal. An abbreviated value is therefore
-//! quoted with a fingerprint: `"shop-17" (16 bytes, #3fa2c01d77e0)`. When a witness is complete, [`Fingerprints`] removes all
-//! that its reader does not need, which is nearly always all of them.
+//! Violation reports omit padding and truncate long values, so two different values could look
+//! equal. An abbreviated value is therefore quoted with a fingerprint, as in
+//! `"shop-17" (16 bytes, #3fa2c01d77e0)`. Once a witness is complete, [`Fingerprints`] removes the
+//! fingerprints that the reader does not need, which is nearly always all of them.
 //!
 //! The first four digits identify the abbreviation, and the other eight the value.
 
@@ -17,7 +18,7 @@ const BEFORE_DIGITS: &str = " bytes, #";
 const DIGITS: usize = 12;
 const ABBREVIATION_DIGITS: usize = 4;
 
-/// `abbreviation` followed by the fingerprint of the whole `text`.
+/// Returns `abbreviation` followed by the fingerprint of the full `text`.
 pub(super) fn append(abbreviation: &str, text: &str) -> String {
     let (id, hash) = (
         abbreviation_id(abbreviation),
@@ -33,12 +34,13 @@ fn abbreviation_id(abbreviation: &str) -> String {
     format!("{:04x}", xxh3_64(abbreviation.as_bytes()) as u16)
 }
 
-/// Which fingerprints one witness needs.
+/// The set of fingerprints that one witness needs.
 #[derive(Default)]
 pub(super) struct Fingerprints {
-    /// The abbreviations that stand for several values, by their digits.
+    /// The identifying digits of each abbreviation that stands for more than one value.
     ambiguous: Vec<String>,
-    /// Quotations that took a person's own dots for padding, each with its replacement.
+    /// The quoted values in which dots typed by a user were mistaken for padding, each paired with
+    /// its corrected form.
     restored: Vec<(String, String)>,
 }
 
@@ -60,7 +62,8 @@ impl Fingerprints {
                     line.strip_suffix(" in the end")
                         .is_some_and(|held| held.ends_with(&abbreviation))
                 };
-                // A value that is shown in full, by a client or a replica, can look like the abbreviation of another.
+                // A value that is shown in full, whether for a client or a replica, can look like
+                // the abbreviation of another value.
                 if quoted == abbreviation || lines.iter().any(is_held) {
                     seen.push(abbreviation_id(&abbreviation));
                 } else if let Value::Text(text) = value
@@ -101,7 +104,7 @@ impl Fingerprints {
     }
 }
 
-/// The fingerprints in a line, each with its digits.
+/// Iterates over the fingerprints in a line, yielding the range and the digits of each.
 fn find(line: &str) -> impl Iterator<Item = (Range<usize>, &str)> {
     line.match_indices('#').filter_map(|(hash, _)| {
         let before = line[..=hash]

@@ -1,51 +1,54 @@
-//! The ladder of guarantees: what each of them promises, who judges it, and which of them imply which.
+//! The hierarchy of guarantees, which records what each guarantee promises, which checker verifies
+//! it, and which other guarantees it implies.
 //!
-//! Guarantees are not a list but a *lattice*: a store that keeps a stronger one keeps every weaker one below it. Judges
-//! of different guarantees go different ways (one looks for cycles, another searches orders within a budget), so that
-//! one of them may have a proof where another can't tell. [`ladder`] asks all of them and then *closes* what they found
-//! under the [`LATTICE`]:
+//! Guarantees form a *lattice*, in which a store that keeps a stronger guarantee also keeps every
+//! weaker one below it. Checkers use different methods, such as finding cycles or searching for
+//! orders within a budget, so one may find a proof where another is undecided. [`ladder`] runs all
+//! of them and then *closes* their results under the [`LATTICE`]:
 //!
 //! ```text
 //!   a stronger one holds      ──►  every weaker one that is undecided holds too
 //!   a weaker one is violated  ──►  every stronger one that is undecided is violated too, by the same witness
 //! ```
 //!
-//! The lattice holds only implications that the definitions prove, each with its reason; what is *not* in it matters as
-//! much. Causal memory (`cm`), for one, does not imply read-your-writes: each process may have its own order of
-//! concurrent writes there, while session guarantees speak of one order for all. A test compares every pair of verdicts
-//! over thousands of small histories with it.
+//! The lattice contains only implications that follow from the definitions, each with its
+//! justification. The implications that it omits are just as important. For example, causal memory
+//! (`cm`) does not imply read-your-writes, because it lets each process order concurrent writes
+//! differently, whereas session guarantees assume a single order. A test checks every pair of
+//! verdicts against the lattice, over thousands of small histories.
 //!
-//! To add a guarantee: its line in the [`CATALOG`], and its implications in the [`LATTICE`].
+//! To add a guarantee, add an entry to the [`CATALOG`] and its implications to the [`LATTICE`].
 
 use std::fmt::Write as _;
 
 use super::{CATALOG, CatalogEntry, Finding, InitialState, Order, Question, Ruling, Unsupported};
 
-/// Whoever keeps one guarantee keeps another.
+/// An implication from one guarantee to another.
 #[derive(Debug, PartialEq, Eq)]
 pub struct Implication {
-    /// The guarantee that is kept.
+    /// The guarantee that implies the other.
     pub stronger: &'static str,
-    /// The one that is kept by it.
+    /// The guarantee that is implied.
     pub weaker: &'static str,
-    /// Why, in one sentence.
+    /// A one-sentence justification.
     pub because: &'static str,
 }
 
-/// What is known of one guarantee, once all judges were heard.
+/// The result for one guarantee, after all checkers have run.
 #[derive(Debug)]
 pub struct Standing {
-    /// Which.
+    /// The guarantee.
     pub guarantee: &'static CatalogEntry,
-    /// Whether it holds.
+    /// Whether the guarantee holds.
     pub finding: Finding,
-    /// Where its own judge could not tell: the implication that did.
+    /// The implication that decided the result, if the guarantee's own checker was unable to decide
+    /// it.
     pub by: Option<&'static Implication>,
-    /// How many states its judge looked at.
+    /// The number of states that the guarantee's checker explored.
     pub states: u64,
 }
 
-/// What implies what. Implications that follow from two others are left out.
+/// The implications between guarantees. Implications that follow by transitivity are omitted.
 pub static LATTICE: &[Implication] = &[
     Implication {
         stronger: "linearizable",
@@ -129,15 +132,17 @@ pub static LATTICE: &[Implication] = &[
     },
 ];
 
-/// The budget of a guarantee that implies one which is already known to be violated.
+/// The minimum search budget for a guarantee that implies another guarantee already known to be
+/// violated.
 const IMPLIED_STATES_MIN: u64 = 100_000;
 const IMPLIED_STATES_PER_EVENT: u64 = 32;
 
-/// What all judges rule of a history, closed under the [`LATTICE`], in the order of the [`CATALOG`]. Judges of final
-/// contents are heard where somebody looked at them, and judges of real time where the history has one.
+/// Runs all checkers on a history, and returns their results closed under the [`LATTICE`], in
+/// [`CATALOG`] order. Checkers of final contents run only if those contents are available, and
+/// real-time checkers only if the history has a real-time order.
 ///
 /// # Errors
-/// When the history holds what the model does not know.
+/// Returns an error if the history contains something that the model does not support.
 pub fn ladder(question: &Question<'_>) -> Result<Vec<Standing>, Unsupported> {
     let heard = CATALOG
         .iter()
@@ -145,7 +150,8 @@ pub fn ladder(question: &Question<'_>) -> Result<Vec<Standing>, Unsupported> {
         .filter(|entry| question.setting.order == Order::RealTime || !entry.goes_by_real_time());
     let mut standings = Vec::new();
     for guarantee in heard {
-        // Its verdict follows from a weaker one, so a witness of its own is not worth a long search.
+        // If the verdict follows from a weaker guarantee, a separate witness is not worth a long
+        // search.
         let is_implied = standings.iter().any(|weaker: &Standing| {
             matches!(weaker.finding, Finding::Violated { .. })
                 && implies(guarantee.name, weaker.guarantee.name)
@@ -171,20 +177,22 @@ pub fn ladder(question: &Question<'_>) -> Result<Vec<Standing>, Unsupported> {
     Ok(standings)
 }
 
-/// Whether one guarantee implies another, in one step or several, or is the same.
+/// Returns whether `stronger` equals `weaker` or implies it, directly or transitively.
 pub fn implies(stronger: &str, weaker: &str) -> bool {
     let mut steps = LATTICE.iter().filter(|it| it.stronger == stronger);
     stronger == weaker || steps.any(|it| implies(it.weaker, weaker))
 }
 
-/// Whether a guarantee implies another, or is implied. What violates one of these violates it whatever else is known, as
-/// [`witness`](super::witness) needs it.
+/// Returns whether a guarantee appears in any implication. A violation of such a guarantee is still
+/// a violation whatever other operations the history contains. [`witness`](super::witness) relies
+/// on this property.
 pub fn is_in_lattice(guarantee: &str) -> bool {
     let mut implications = LATTICE.iter();
     implications.any(|it| it.stronger == guarantee || it.weaker == guarantee)
 }
 
-/// Closes findings under implications: each pass carries what is known one step further.
+/// Closes the findings under the implications. Each pass propagates the known results one step
+/// further.
 fn close(standings: &mut [Standing], lattice: &'static [Implication], initial_state: InitialState) {
     let place = |standings: &[Standing], name| {
         standings
@@ -216,11 +224,13 @@ fn carry(
         (Finding::Undecided(_), violated @ Finding::Violated { .. }) => {
             (stronger, violated.clone())
         }
-        // Whoever searches for an order tries all that keys may have held at first, where nobody knows, and others do not.
+        // If the initial state is unknown, checkers that search for an order try every possible
+        // initial value, but the others do not.
         (Finding::Holds, Finding::Violated { .. }) if initial_state == InitialState::Any => {
             (weaker, Finding::Holds)
         }
-        // Two judges can't both be right. A violation shows its proof, so it stands.
+        // The two checkers contradict each other. The violation has a proof, so it takes
+        // precedence.
         (Finding::Holds, Finding::Violated { .. }) => {
             debug_assert!(false, "{} holds and {} falls", by.stronger, by.weaker);
             (stronger, standings[weaker].finding.clone())
@@ -232,7 +242,8 @@ fn carry(
     true
 }
 
-/// The lattice as a text: each guarantee with what it promises, and what it implies and why.
+/// Formats the lattice as text, listing each guarantee with its promise and its justified
+/// implications.
 pub fn print_lattice() -> String {
     let mut text = String::new();
     for guarantee in CATALOG {

@@ -1,7 +1,7 @@
 //! The final value of a key, together with all replicas that hold it.
 //!
-//! Checkers of final contents look at each distinct value once. A write that is missing from three replicas is one violation, and its
-//! story names all three.
+//! Checkers of final contents examine each distinct value once. A write that is missing from three
+//! replicas is a single violation, whose description names all three.
 
 use seedbed_sim::Instant;
 
@@ -9,20 +9,20 @@ use super::FinalState;
 use super::story::{clock, quote, shorten};
 use crate::history::Value;
 
-/// More replicas than this are counted instead of named.
+/// The maximum number of replicas that are listed by name. Larger groups are given as a count.
 const NAMED_MAX: usize = 3;
 
-/// The replicas that hold one value of a key in the end.
+/// The replicas that hold a particular final value of a key.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Holding<'a> {
     state: &'a FinalState,
     pub(super) key: &'a str,
-    /// `None` if they do not have the key.
+    /// The value, or `None` if these replicas do not have the key.
     pub(super) value: Option<&'a Value>,
 }
 
 impl<'a> Holding<'a> {
-    /// The distinct values of a key, in the order of the first replica that holds each.
+    /// Returns the distinct values of a key, ordered by the first replica that holds each.
     pub(super) fn all(state: &'a FinalState, key: &'a str) -> Vec<Self> {
         let mut all: Vec<Self> = Vec::new();
         for value in state.replicas_of(key).map(|replica| replica.get(key)) {
@@ -33,18 +33,20 @@ impl<'a> Holding<'a> {
         all
     }
 
-    /// The value of a key, if all replicas are known to agree. This takes one look-up.
+    /// Returns the value of a key on which all replicas are known to agree. This needs only one
+    /// lookup.
     pub(super) fn agreed(state: &'a FinalState, key: &'a str) -> Option<Self> {
         let value = state.replicas_of(key).next()?.get(key);
         Some(Self { state, key, value })
     }
 
-    /// How many replicas hold the value.
+    /// Returns the number of replicas that hold the value.
     pub(super) fn count(&self) -> usize {
         self.names().len()
     }
 
-    /// The replicas as a subject: `f1`, `f1 and f2`, `all 3 replicas`, `4 of 9 replicas`.
+    /// Describes the replicas as the subject of a sentence, such as `f1`, `f1 and f2`,
+    /// `all 3 replicas` or `4 of 9 replicas`.
     pub(super) fn replicas(&self) -> String {
         let (names, total) = (self.names(), self.state.replicas_of(self.key).count());
         match &names[..] {
@@ -58,17 +60,18 @@ impl<'a> Holding<'a> {
         }
     }
 
-    /// `holds` or `hold`, to agree with [`Self::replicas`].
+    /// Returns `holds` or `hold`, to agree with [`Self::replicas`].
     pub(super) fn verb(&self) -> &'static str {
         if self.count() == 1 { "holds" } else { "hold" }
     }
 
-    /// `f1 holds`, `f1 and f2 hold`.
+    /// Returns the subject and verb, such as `f1 holds` or `f1 and f2 hold`.
     pub(super) fn replicas_hold(&self) -> String {
         format!("{} {}", self.replicas(), self.verb())
     }
 
-    /// A line of a story: `60000.000 ms  f1 and f2 hold x = "a" in the end`.
+    /// Returns a line for a violation report, such as
+    /// `60000.000 ms  f1 and f2 hold x = "a" in the end`.
     pub(super) fn line(&self, at: Instant) -> String {
         let key = self.key_name();
         let count = self.count();
@@ -83,7 +86,7 @@ impl<'a> Holding<'a> {
         format!("{}  {fact} in the end", clock(at))
     }
 
-    /// The key as a story shows it.
+    /// Returns the key as it appears in a violation report.
     pub(super) fn key_name(&self) -> String {
         match self.key {
             "" => "the object".to_owned(),

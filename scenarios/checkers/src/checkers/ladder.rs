@@ -1,8 +1,9 @@
-//! The live ladder: checkers that go along with one run.
+//! The live ladder, which is the set of online checkers for one run.
 //!
-//! Every run has the standing ones, and those of its expectations that can go along. All of
-//! them say what holds *so far*: a guarantee that holds may fall later, and one that fell may, with some checkers, be
-//! [withdrawn](OnlineChecker::has_withdrawn) when a later event explains after all what was seen.
+//! Every run uses the default checkers, plus any checkers named in its expectations that support
+//! online checking. All of them report what holds *so far*. A guarantee that holds may be violated
+//! later. With some checkers, a violation may also be [withdrawn](OnlineChecker::has_withdrawn) if
+//! a later event explains it.
 
 use crate::history::{History, Place};
 
@@ -11,7 +12,8 @@ use super::{
     Unclear, Verdict, Witness,
 };
 
-/// Checkers at one place of a history. Cloning it is cheap: it is part of a session's checkpoints.
+/// The state of the online checkers at one position in a history. It is part of a session's
+/// checkpoints, so cloning it is cheap.
 #[derive(Debug)]
 pub struct Ladder {
     rungs: Vec<Rung>,
@@ -21,33 +23,33 @@ pub struct Ladder {
 #[derive(Debug)]
 struct Rung {
     checker: Box<dyn OnlineChecker>,
-    /// On which terms.
+    /// The parameters with which the checker runs.
     terms: Terms,
-    /// Whether every run has it.
+    /// Whether the checker is enabled for every run.
     is_standing: bool,
     first: Option<Box<Witness>>,
     count: u64,
 }
 
-/// What the ladder has to tell of an event.
+/// A change in a checker's verdict, which the `Ladder` reports after an event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum News {
-    /// A guarantee fell.
+    /// A guarantee was violated.
     Fell(Box<Anomaly>),
-    /// What this checker had found until now is explained after all.
+    /// The violations that the named checker had found have now been explained.
     Withdrawn(&'static str),
 }
 
-/// A guarantee that fell, as the ladder finds it.
+/// A violation found by one of the online checkers in the `Ladder`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Anomaly {
-    /// The checker, by its name in the catalog.
+    /// The checker's name in the catalogue.
     pub check: &'static str,
-    /// On which terms.
+    /// The parameters with which the checker ran.
     pub terms: Terms,
-    /// The place of the event that showed it.
+    /// The position of the event that revealed the violation.
     pub place: Place,
-    /// The proof.
+    /// The proof of the violation.
     pub witness: Witness,
 }
 
@@ -74,12 +76,14 @@ impl Clone for Ladder {
 }
 
 impl Ladder {
-    /// The checkers that every run has, before the first event.
+    /// Creates a `Ladder` that contains the default checkers and is positioned before the first
+    /// event.
     pub fn new() -> Self {
         Self::asked(&[])
     }
 
-    /// Those and the checkers of these names, on these terms, where they can go along with a run.
+    /// Creates a `Ladder` that contains the default checkers, plus each named checker that supports
+    /// online checking with the given parameters.
     pub fn asked(asked: &[(&str, Terms)]) -> Self {
         let standing = CATALOG.iter().filter(|entry| entry.is_standing());
         let standing = standing.map(|entry| (entry, Terms::default(), true));
@@ -99,22 +103,24 @@ impl Ladder {
         }
     }
 
-    /// The first place that was not looked at yet.
+    /// Returns the first position that has not been examined yet.
     pub fn next(&self) -> Place {
         self.next
     }
 
-    /// Looks at all events from [`next`](Self::next) to the history's end, and adds what there is to tell of them to `news`.
+    /// Examines all events from [`next`](Self::next) to the end of the history, and adds any
+    /// resulting changes to `news`.
     ///
     /// # Panics
-    /// When the history is shorter than what was looked at: a ladder goes back with its checkpoint, not by itself.
+    /// Panics if the history is shorter than the part already examined. A ladder can be rewound
+    /// only by restoring a checkpoint.
     pub fn observe(&mut self, history: &History, news: &mut Vec<News>) {
         assert!(
             self.next <= history.end(),
             "the history was cut behind the ladder"
         );
         if history.first_beyond_keys().is_some() {
-            // Whatever follows, these checkers can't judge it.
+            // These checkers cannot check this history, regardless of what follows.
             self.next = history.end();
             return;
         }
@@ -143,7 +149,7 @@ impl Ladder {
             }
             self.next.0 += 1;
         }
-        // What was told of a history that nobody can judge any more is taken back.
+        // Withdraw earlier reports if the history can no longer be checked.
         for rung in &mut self.rungs {
             if rung.first.is_some() && rung.is_beyond_judging(history) {
                 (rung.first, rung.count) = (None, 0);
@@ -152,7 +158,7 @@ impl Ladder {
         }
     }
 
-    /// What the checkers say of the history up to here, which must be the one that was observed.
+    /// Returns the checkers' verdicts so far. `history` must be the history that was observed.
     pub fn verdicts(&self, history: &History) -> Vec<Verdict> {
         self.rungs
             .iter()
@@ -160,7 +166,8 @@ impl Ladder {
             .collect()
     }
 
-    /// Whether one guarantee holds so far, without copying its witness. `None` if it is not on the ladder or can't be judged.
+    /// Returns whether one guarantee holds so far, without copying its witness. Returns `None` if
+    /// this `Ladder` has no checker for the guarantee, or if the guarantee cannot be checked.
     pub fn holds(&self, history: &History, check: &str, terms: Terms) -> Option<bool> {
         let rung = self
             .rungs
@@ -171,14 +178,14 @@ impl Ladder {
             .map(|first| first.is_none())
     }
 
-    /// What those say that every run has.
+    /// Returns the verdicts of the checkers that always run.
     pub fn standing_verdicts(&self, history: &History) -> Vec<Verdict> {
         let standing = self.rungs.iter().filter(|rung| rung.is_standing);
         standing.map(|rung| rung.verdict(history)).collect()
     }
 }
 
-/// What one checker rules of a whole history, by real time.
+/// Runs one online checker over a whole history, in real-time order.
 pub(super) fn judge(checker: Box<dyn OnlineChecker>, question: &Question<'_>) -> Ruling {
     if question.setting.order == Order::Session {
         return Ruling::undecided("the history has no real-time order");
@@ -216,7 +223,8 @@ impl Rung {
         }
     }
 
-    /// Whether the history has come to say nothing of what this checker asks, such as by a value that was written twice.
+    /// Returns whether the history can no longer be checked by this checker, for example because a
+    /// value was written twice.
     fn is_beyond_judging(&self, history: &History) -> bool {
         matches!(self.checker.unclear(history), Some(Unclear::Altogether(_)))
     }
@@ -232,7 +240,8 @@ impl Rung {
         }
     }
 
-    /// The first violation if there is one, or why the history can't be judged.
+    /// Returns the first violation if there is one, or the reason why the history cannot be
+    /// checked.
     fn first_violation(&self, history: &History) -> Result<Option<&Witness>, String> {
         if let Some(reason) = super::beyond_keys(history) {
             return Err(reason);

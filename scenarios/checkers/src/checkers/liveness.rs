@@ -1,16 +1,20 @@
-//! **Liveness**: once all faults are lifted the cluster comes to rest within the scenario's bound, and answers again.
+//! **Liveness**: once all faults are lifted, the cluster settles within the scenario's time limit
+//! and serves requests again.
 //!
-//! Safety says that nothing bad happens, and a store that does nothing keeps it. So after a run has healed, two things are
-//! asked: that replication came to rest in the time that the scenario gives it, and that each client (of many, the first
-//! [`PROBES_MAX`]) gets a write and a read of a key of its own acknowledged within that time again, however often it has to ask. The probes run on a
-//! fork, after everything else was judged: they are no part of the history.
+//! Safety means that nothing bad happens, which a store can achieve by doing nothing. Two things
+//! are therefore checked after a run's faults have been healed. First, replication must settle
+//! within the time that the scenario allows. Second, each client, up to the first [`PROBES_MAX`],
+//! must get a write and a read of its own key acknowledged within the same time limit, with any
+//! number of retries. The probes run on a fork after all other checks, so they are not part of the
+//! history.
 //!
-//! Judged by what the [final state](super::FinalState) says of it: O(clients). Not judged on a host that can't ask again.
+//! The check uses the results recorded in the [final state](super::FinalState), and takes
+//! O(clients) time. There is no verdict on a host that cannot send probes.
 
 use super::story::clock;
 use super::{Question, Ruling, Unsupported, Witness};
 
-/// How many clients are asked, at the most.
+/// The maximum number of clients that send probes.
 pub const PROBES_MAX: usize = 64;
 
 /// See the [module](self).

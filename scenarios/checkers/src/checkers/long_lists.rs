@@ -1,15 +1,17 @@
-//! Lists in stories. A long list loses whole elements and says how many: `["milk", "eggs", … 7 more]`.
+//! Formatting of lists in violation reports. When a list is long, whole elements are replaced by a
+//! count, as in `["milk", "eggs", … 7 more]`.
 
 use std::collections::BTreeMap;
 
 use super::story;
 use crate::history::Value;
 
-/// The elements that are shown take at most this many characters, but at least two are shown.
+/// The maximum number of characters for the elements shown. At least two elements are shown
+/// regardless.
 const CHARS_MAX: usize = 60;
 const SHOWN_MIN: usize = 2;
 
-/// A list from the element at index `from`, as far as it fits.
+/// Formats as much of a list as fits, starting at index `from`.
 pub(super) fn abbreviate(list: &[Value], from: usize) -> String {
     let mut parts = Vec::new();
     if from > 0 {
@@ -20,7 +22,7 @@ pub(super) fn abbreviate(list: &[Value], from: usize) -> String {
         let text = story::abbreviate(element);
         chars += text.chars().count() + ", ".len();
         let left = list.len() - from - shown;
-        // A count in place of the last element would save nothing.
+        // Replacing only the last element with a count would save no space.
         if chars > CHARS_MAX && shown >= SHOWN_MIN && left > 1 {
             parts.push(format!("… {left} more"));
             break;
@@ -30,7 +32,8 @@ pub(super) fn abbreviate(list: &[Value], from: usize) -> String {
     format!("[{}]", parts.join(", "))
 }
 
-/// For each list whose abbreviation hides where it differs from another list: the index of the first element that differs.
+/// Finds the lists whose abbreviations would hide a difference from another list, and maps each
+/// such list to the index of its first differing element.
 pub(super) fn first_differences(mut lists: Vec<&Value>) -> BTreeMap<Value, usize> {
     lists.sort_unstable();
     lists.dedup();

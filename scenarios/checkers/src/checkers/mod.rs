@@ -1,66 +1,81 @@
-//! Checkers: what a run promised, and whether it kept it.
+//! Checkers, which determine whether a run kept its guarantees.
 //!
-//! A checker sees the [`History`], that is, what clients saw. Those of kind [`JudgeKind::Final`] and
-//! [`JudgeKind::Contents`] see the final contents of the replicas too, and what clients got that asked once more. No checker sees anything else: no replica, no log, no trace. So the same checkers
-//! judge other people's systems.
+//! A checker sees the [`History`], which records what clients saw. Checkers of kind
+//! [`JudgeKind::Final`] and [`JudgeKind::Contents`] also see the final contents of the replicas,
+//! and the results of the clients' final probes. No checker sees anything else, such as replicas,
+//! logs or the trace. The same checkers can therefore be used on other systems.
 //!
-//! # What the history proves
+//! # What a history proves
 //!
-//! Most guarantees are judged as they are defined, by visibility and arbitration or by bad patterns alone: the chapters
-//! are [`visibility`] and [`causal`], and [`guarantee`] says which of them imply which. What follows is the chapter of the
-//! judges whose names end in `-in-real-time`, and of the others that go by the order in which updates *must* have taken
-//! place.
+//! Most guarantees are checked according to their definitions, either through visibility and
+//! arbitration or through bad patterns alone. See [`visibility`] and [`causal`] for these checkers,
+//! and [`guarantee`] for the implications between them. The rest of this section covers the
+//! checkers that rely on the order in which updates *must* have taken effect, including those whose
+//! names end in `-in-real-time`.
 //!
-//! Guarantees speak of which updates are *visible* to a read, and of the order in which updates take their places
-//! (Viotti and Vukolić, *Consistency in Non-Transactional Distributed Storage Systems*, ACM Computing Surveys 49(1),
-//! 2016: visibility and arbitration). Clients see neither. What they see bounds them:
+//! Guarantees are defined by which updates are *visible* to a read, and by the order of the
+//! updates, known as arbitration (Viotti and Vukolić, *Consistency in Non-Transactional Distributed
+//! Storage Systems*, ACM Computing Surveys 49(1), 2016). Clients observe neither directly, but
+//! their observations constrain both:
 //!
 //! ```text
-//!   w1  ├──────┤ ok                                  w1 surely before w2: it had taken effect before w2 began
-//!   w2            ├──────────┤ ok                    w2, w3: at once, either order is legal
-//!   w3                 ├────────────── info          unknown: takes effect at any time from its invocation on, or never …
-//!   r  = w3                      ├───┤               … but by the end of a read that returned its value it had
-//!   w4                                  ├──┤ ok      so w3 surely before w4
+//!   w1  ├──────┤ ok                                  w1 is surely before w2: it took effect before w2 began
+//!   w2            ├──────────┤ ok                    w2 and w3 are concurrent, so either order is legal
+//!   w3                 ├────────────── info          unknown: may take effect any time after its invocation, or never …
+//!   r  = w3                      ├───┤               … but it had done so by the end of a read that returned its value
+//!   w4                                  ├──┤ ok      so w3 is surely before w4
 //! ```
 //!
-//! An update takes its place in the order of updates at one moment, between its invocation and the place by which it
-//! has surely taken [effect](History::effective_by): its acknowledgement, or the first end of a read that returned its
-//! value. So `a` is *surely before* `b` exactly when `a` had taken effect before `b` was invoked; this is an interval
-//! order, and every order of the updates of a key that extends it is legal. A read shows the newest of the updates that
-//! are visible to it; an update that was invoked after the read ended is not. An operation that failed took no effect,
-//! unless a read returned its value (then it is treated as unknown; durability calls it a phantom).
+//! An update takes its position in the update order at a single moment, between its invocation and
+//! the point by which it has surely taken [effect](History::effective_by). That point is its
+//! acknowledgement, or the earliest completion of a read that returned its value. Thus `a` is
+//! *surely before* `b` exactly when `a` had taken effect before `b` was invoked. This is an
+//! interval order, and any order of a key's updates that extends it is legal. A read returns the
+//! newest update that is visible to it, and an update invoked after the read ended is not visible.
+//! A failed operation has no effect, unless a read returned its value. In that case its outcome is
+//! treated as unknown, and the durability checker calls it a phantom.
 //!
-//! A read *violates* a guarantee when no legal order explains what it returned: every order that extends "surely
-//! before" puts a visible update after the one that was returned. Two consequences are easy to miss:
-//! - a newer value of **another** client is never a violation, nor is one that was written at the same time;
-//! - a read that found nothing names no delete. It is explained by any delete that can stand after the update it had to
-//!   see: one that has not failed, was invoked before the read ended, and is not surely before that update. A delete
-//!   that is still open explains it for now; should it fail, the violation is found at that moment.
+//! A read *violates* a guarantee if no legal order explains its result, that is, if every order
+//! that extends "surely before" puts a visible update after the one that was returned. Two
+//! consequences are easy to miss:
+//! - Returning a newer value from **another** client is never a violation, and neither is returning
+//!   a value that was written concurrently.
+//! - A read that found nothing does not identify a particular delete. It is explained by any delete
+//!   that can be ordered after the update that the read had to see. Such a delete has not failed,
+//!   was invoked before the read ended, and is not surely before that update. A delete that is
+//!   still open explains the read for now. If that delete later fails, the violation is reported at
+//!   that moment.
 //!
-//! **Sound.** A store whose replicas apply updates in one order, each taking its place there between its invocation and
-//! its acknowledgement (and before anybody reads it), is never accused wrongly: that order extends "surely before", so
-//! what a checker proves of all legal orders is true of the real one. Every single-leader store that loses nothing is
-//! of this kind, and every linearizable one. A store that orders updates by something else, such as skewed wall clocks,
-//! may be accused of what its users see: an acknowledged update that an older one has overwritten.
+//! **Soundness.** There are no false positives for a store whose replicas apply updates in a single
+//! order, in which each update takes its position between its invocation and its acknowledgement,
+//! and before any read returns it. That order extends "surely before", so whatever a checker proves
+//! about all legal orders is true of the real one. This covers every single-leader store that loses
+//! no writes, and every linearizable store. A store that orders updates in another way, such as by
+//! skewed wall clocks, may be reported for an anomaly that its users really see: an acknowledged
+//! update that an older one has overwritten.
 //!
-//! **Exact** by this definition: small histories are compared with an oracle that tries all legal orders (in the
-//! tests).
+//! **Exactness.** The checkers are exact with respect to this definition. The tests compare them on
+//! small histories with an oracle that tries all legal orders.
 //!
-//! **Not seen.** Each read is judged by itself: when one delete has to explain two disappearances with another write in
-//! between, no single order does, and these checkers do not notice. A value that no later operation looks at goes
-//! unjudged. Reads name their writes only if no value is written twice to one key: when one is, nothing is judged, and
-//! when a read returns a value that nobody wrote, a guarantee can fall but no longer be found to hold.
+//! **Limitations.** Each read is checked independently. If one delete would have to explain two
+//! disappearances with another write in between, no single order explains both, but these checkers
+//! do not detect that. A value that no later operation reads is not checked. A read identifies its
+//! write only if no value is written twice to the same key, so nothing is checked if that happens.
+//! If a read returns a value that was never written, a guarantee can still be found to be violated,
+//! but no longer to hold.
 //!
-//! # The two kinds
+//! # Kinds of checker
 //!
-//! - An [`OnlineChecker`] goes along with the run, and finds a violation at the event that shows it. The [`Ladder`]
-//!   holds those of a run: the standing ones, and those that its scenario asks for. It is part of a session's checkpoints,
-//!   so they keep their state in pages that forks share.
-//! - A judge of the whole looks at a history once, when it is over. The final checks are such judges, and run after the
-//!   world was healed and replication came to rest; the others cost more or say what most runs need not be asked, and run
-//!   where a scenario expects something of them, on its [`Terms`].
+//! - An [`OnlineChecker`] runs alongside the simulation, and detects a violation at the event that
+//!   reveals it. The [`Ladder`] holds a run's online checkers, both those that always run and those
+//!   that the scenario requests. It is part of a session's checkpoints, so the checkers keep their
+//!   state in pages that forks share.
+//! - A whole-history checker examines a history once, after it has ended. The final checks are of
+//!   this kind, and run once faults have been healed and replication has settled. The others are
+//!   more expensive or irrelevant to most runs. They run only if a scenario has an expectation for
+//!   them, using its [`Terms`].
 //!
-//! The [`CATALOG`] names them all.
+//! The [`CATALOG`] lists all checkers.
 
 mod acts;
 mod availability;
@@ -111,21 +126,24 @@ use seedbed_sim::Instant;
 
 use crate::history::{Function, History, OperationId, Place};
 
-/// A checker that goes along with the run.
+/// A checker that runs incrementally, alongside the simulation.
 pub trait OnlineChecker: Debug + Send + Sync {
-    /// Its name in the catalog.
+    /// Returns the checker's name in the catalogue.
     fn name(&self) -> &'static str;
 
-    /// Looks at the history's event at `place`, and adds what it proves to `found`. It is called once for each place,
-    /// in order; the history may be longer by then, but is the same up to there.
+    /// Examines the event at `place`, and adds any violations that it proves to `found`. This is
+    /// called once for each position, in order. The history may already contain later events, but
+    /// is unchanged up to `place`.
     fn observe(&mut self, history: &History, place: Place, found: &mut Vec<Witness>);
 
-    /// Whether the last event explains all that was found until then.
+    /// Returns whether the checker has withdrawn its earlier violations because the last event
+    /// explains all of them.
     fn has_withdrawn(&self) -> bool {
         false
     }
 
-    /// Why it can't say of the history so far that the guarantee holds, or anything at all, where that is so.
+    /// If the checker cannot confirm the guarantee for the history so far, or cannot give any
+    /// verdict at all, returns the reason.
     fn unclear(&self, history: &History) -> Option<Unclear> {
         if let Some(write) = history.first_repeated_write() {
             return Some(Unclear::Altogether(repeated(history, write)));
@@ -134,51 +152,58 @@ pub trait OnlineChecker: Debug + Send + Sync {
         Some(Unclear::WhetherItHolds(unexplained(history, read)))
     }
 
-    /// A checker in the same state. Cheap.
+    /// Clones the checker. This is cheap.
     fn clone_box(&self) -> Box<dyn OnlineChecker>;
 }
 
-/// What an online checker can't say; why, as half a sentence.
+/// The extent to which an online checker is unable to give a verdict. Each variant holds the
+/// reason, phrased as a clause.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Unclear {
-    /// That the guarantee holds. What fell has fallen.
+    /// The checker cannot confirm that the guarantee holds. Violations that it has found remain
+    /// valid.
     WhetherItHolds(String),
-    /// Anything.
+    /// The checker cannot give any verdict.
     Altogether(String),
 }
 
-/// A checker, by name.
+/// An entry in the catalogue of checkers.
 #[derive(Debug)]
 pub struct CatalogEntry {
-    /// Its name, as scenarios and reports use it.
+    /// The checker's name in scenarios and reports.
     pub name: &'static str,
-    /// What it promises, in one sentence.
+    /// A one-sentence statement of the guarantee.
     pub promise: &'static str,
-    /// How it judges.
+    /// The kind of checker.
     pub kind: JudgeKind,
-    /// The terms that it understands.
+    /// The parameters that the checker accepts.
     pub terms: &'static [Term],
 }
 
-/// Makes a checker that goes along with a run, at its beginning; `None` where it can't do so on these terms.
+/// A function that creates an online checker at the start of a run, or returns `None` if online
+/// checking is not possible with the given `Terms`.
 pub type MakeOnline = fn(&Terms) -> Option<Box<dyn OnlineChecker>>;
 
-/// How a checker judges, when, and what it gets to see.
+/// The kind of a checker, which determines when it runs and which data it sees.
 #[derive(Debug)]
 pub enum JudgeKind {
-    /// Of every run, event by event, by the history alone; and of whole histories.
+    /// A checker that examines every run event by event, using only the history. It can also check
+    /// a whole history.
     Online(MakeOnline, Check),
-    /// Where it is asked for, event by event, by the history alone; and of whole histories, at the end.
+    /// A checker that, on request, examines a run event by event, using only the history. It can
+    /// also check a whole history at the end.
     Live(MakeOnline, Check),
-    /// Of every run, at its end, by the history and the final contents.
+    /// A checker that examines every run at its end, using the history and the final contents.
     Final(Check),
-    /// Where it is asked for, at the end, by the history alone.
+    /// A checker that, on request, examines a run at its end, using only the history.
     History(Check),
-    /// Where it is asked for, at the end, by the history and the final contents.
+    /// A checker that, on request, examines a run at its end, using the history and the final
+    /// contents.
     Contents(Check),
 }
 
-/// All checkers, in the order in which reports show them: the ladder first, weaker guarantees before stronger ones.
+/// All checkers, in the order in which reports show them. The checkers of the `Ladder` come first,
+/// with weaker guarantees before stronger ones.
 pub static CATALOG: &[CatalogEntry] = &[
     CatalogEntry {
         name: "read-your-writes",
@@ -390,12 +415,13 @@ pub static CATALOG: &[CatalogEntry] = &[
 ];
 
 impl CatalogEntry {
-    /// Whether every run is judged by it. The others are asked for by name.
+    /// Returns whether this checker is enabled for every run. Other checkers must be requested by
+    /// name.
     pub const fn is_standing(&self) -> bool {
         matches!(self.kind, JudgeKind::Online(..) | JudgeKind::Final(_))
     }
 
-    /// What makes its checker, if it goes along with runs.
+    /// Returns the constructor of the online checker, if there is one.
     pub const fn live(&self) -> Option<MakeOnline> {
         match self.kind {
             JudgeKind::Online(make, _) | JudgeKind::Live(make, _) => Some(make),
@@ -403,7 +429,7 @@ impl CatalogEntry {
         }
     }
 
-    /// Its judge of whole histories.
+    /// Returns the function that checks a whole history.
     pub const fn check(&self) -> Check {
         match self.kind {
             JudgeKind::Online(_, check)
@@ -414,7 +440,8 @@ impl CatalogEntry {
         }
     }
 
-    /// Whether it does not ask what operations do to keys, and so can judge statements and creations too.
+    /// Returns whether the checker works without knowing how operations affect keys. Such a checker
+    /// also supports operations that execute statements or create keys.
     pub fn judges_beyond_keys(&self) -> bool {
         [
             "convergence",
@@ -425,8 +452,8 @@ impl CatalogEntry {
         .contains(&self.restriction().map_or(self.name, |(name, _)| name))
     }
 
-    /// Whether it asks what came before what in real time, so that it has nothing to say where only the order of each session is
-    /// known.
+    /// Returns whether the checker depends on real-time order, and so gives no verdict if only
+    /// session order is known.
     pub fn goes_by_real_time(&self) -> bool {
         [
             linearizable::NAME,
@@ -437,15 +464,16 @@ impl CatalogEntry {
         .contains(&self.name)
     }
 
-    /// Whether it sees what replicas hold in the end.
+    /// Returns whether the checker sees the final contents of the replicas.
     pub const fn sees_contents(&self) -> bool {
         matches!(self.kind, JudgeKind::Final(_) | JudgeKind::Contents(_))
     }
 
-    /// What it rules of a whole history, whatever its kind. A judge that goes by the history alone gets nothing else.
+    /// Checks a whole history, regardless of the checker's kind. The final contents are withheld
+    /// from a checker that should use only the history.
     ///
     /// # Errors
-    /// When the history holds what the judge does not know.
+    /// Returns an error if the history contains something that the checker does not support.
     pub fn judge(&self, question: &Question<'_>) -> Result<Ruling, Unsupported> {
         if let Some(reason) = beyond_keys(question.history).filter(|_| !self.judges_beyond_keys()) {
             return Ok(Ruling::undecided(reason));
@@ -457,8 +485,9 @@ impl CatalogEntry {
         self.check()(&alone)
     }
 
-    /// A violation that it has found, cut down to the operations that prove it, and told. A judge outside of the
-    /// [lattice](guarantee::LATTICE) may mind what is left out, so that its own proof stands.
+    /// Reduces a violation to the operations that prove it, and describes the result. For a checker
+    /// outside the [lattice](guarantee::LATTICE), the original proof is kept, because the
+    /// operations that would be omitted may matter.
     pub fn explain(&self, question: &Question<'_>, found: &Witness, clock: Clock<'_>) -> Witness {
         if guarantee::is_in_lattice(self.name) {
             witness::explain(question, self.name, self.check(), found, clock)
@@ -467,14 +496,15 @@ impl CatalogEntry {
         }
     }
 
-    /// The verdict on some terms.
+    /// Returns the checker's verdict for the parameters in `terms`.
     pub fn verdict(&self, question: &Question<'_>, terms: Terms) -> Verdict {
         let on_terms = Question {
             setting: &question.setting.on(terms),
             ..*question
         };
         let mut verdict = Verdict::new(self.name, terms, self.judge(&on_terms));
-        // Who does not search can't run out of anything: the run does not show what is needed.
+        // A checker that does not search cannot exhaust a budget, so an undecided result means that
+        // the run lacks the necessary information.
         if let Judgement::Undecided(reason) = &mut verdict.judgement
             && !self.terms.contains(&Term::Budget)
         {
@@ -484,7 +514,8 @@ impl CatalogEntry {
     }
 }
 
-/// The checker of this name, in the [`CATALOG`] or [restricted](CatalogEntry::restricted_to) to reads or writes.
+/// Returns the checker with the given name, either from the [`CATALOG`] or
+/// [restricted](CatalogEntry::restricted_to) to reads or writes.
 pub fn find(name: &str) -> Option<&'static CatalogEntry> {
     CATALOG
         .iter()
@@ -492,7 +523,7 @@ pub fn find(name: &str) -> Option<&'static CatalogEntry> {
         .find(|entry| entry.name == name)
 }
 
-/// The verdicts of all final checks.
+/// Returns the verdicts of all final checks.
 pub fn judge_final(history: &History, state: &FinalState, at: Instant) -> Vec<Verdict> {
     let question = Question {
         history,
@@ -508,11 +539,10 @@ pub fn judge_final(history: &History, state: &FinalState, at: Instant) -> Vec<Ve
         .collect()
 }
 
-/// So many states, and no more, are looked at to tell of a run why a guarantee fell.
+/// The maximum number of states explored when explaining why a run violated a guarantee.
 const TELLING_STATES: u64 = 1_000_000;
 
-/// Cuts the proofs of verdicts on the whole of a run down to what proves them, and tells them, as
-/// [`CatalogEntry::explain`] does.
+/// Minimises and describes the witnesses in a run's verdicts, as [`CatalogEntry::explain`] does.
 pub fn explain(verdicts: &mut [Verdict], question: &Question<'_>) {
     for verdict in verdicts {
         let Judgement::Violated { first, .. } = &mut verdict.judgement else {
@@ -529,7 +559,8 @@ pub fn explain(verdicts: &mut [Verdict], question: &Question<'_>) {
     }
 }
 
-/// Why a history can't be judged by what is known of keys, if something in it has no key that says what it changes.
+/// If a history contains an operation whose effect is not identified by a key, returns the reason
+/// why key-based checkers cannot check that history.
 fn beyond_keys(history: &History) -> Option<String> {
     let operation = history.operation(history.first_beyond_keys()?);
     let what = match operation.function {
@@ -541,7 +572,7 @@ fn beyond_keys(history: &History) -> Option<String> {
     ))
 }
 
-/// Why a checker of whole values can't check a read that matches no write.
+/// Explains why a checker of whole values cannot check a read that matches no write.
 fn unexplained(history: &History, read: OperationId) -> String {
     let operation = history.operation(read);
     let key = story::object(operation);
@@ -561,7 +592,7 @@ fn unexplained(history: &History, read: OperationId) -> String {
     format!("{key} {kind}, and this checker supports only values that are written whole")
 }
 
-/// Why a history with a repeated write can't be judged.
+/// Explains why a history with a repeated write cannot be checked.
 fn repeated(history: &History, write: OperationId) -> String {
     let operation = history.operation(write);
     format!(

@@ -1,20 +1,23 @@
-//! **Monotonic reads**: what a session has seen does not go away again.
+//! **Monotonic reads**: once a session has seen a write, its later reads never go back to an
+//! earlier state.
 //!
-//! *Viotti and Vukolić 2016: what is visible to a read is visible to all later reads of its session.* The
-//! rule, by [what the history proves](super): let the session's reads of a key, finished before its read `r` of the
-//! same key began, have returned the values of the writes `w1, w2, …`. `r` violates the guarantee when it returns
-//! - the value of a write that surely comes before one of them, or
-//! - the value of one of them, after another read has returned something else in between: if `a` and then `b` were
-//!   seen, `b` comes after `a`, so that seeing `a` again is going back even when nobody knows which was written first,
-//!   or
-//! - nothing, and no delete can come after all of them.
+//! *Viotti and Vukolić 2016: what is visible to a read is visible to all later reads of its
+//! session.* The rule is based on [what the history proves](super). Let `r` be a read of a key, and
+//! let `w1, w2, …` be the writes returned by the session's reads of that key that finished before
+//! `r` began. Then `r` violates the guarantee if it returns any of the following:
+//! - The value of a write that is surely before one of those writes.
+//! - The value of one of those writes, after an intervening read returned something else. If the
+//!   session saw `a` and then `b`, then `b` comes after `a`, so seeing `a` again is going back even
+//!   if the order in which they were written is unknown.
+//! - Nothing, if no delete can come after all of those writes.
 //!
 //! A read that violates the guarantee adds nothing to what later reads must see.
 //!
-//! For each session and key the first and third rule need one number (the write seen that was invoked last), the second
-//! a list of writes seen. Writes that surely come before the one invoked last leave the list, since the first rule
-//! covers them (once no read is under way that began before that one was seen); what stays are the writes that were
-//! under way at once, so that an event costs a look-up and a walk over these few.
+//! For each session and key, the first and third rules need only the last-invoked write that the
+//! session has seen. The second rule needs a list of the writes seen. A write that is surely before
+//! the last-invoked one is covered by the first rule. Such a write is therefore removed from the
+//! list once every read that began before the last-invoked write was seen has finished. Only
+//! concurrent writes remain, so each event costs one lookup and a scan of a short list.
 
 use std::collections::BTreeMap;
 
@@ -28,7 +31,7 @@ use super::{OnlineChecker, Question, Ruling, Unsupported, Witness, ladder};
 /// See the [module](self).
 ///
 /// # Errors
-/// Never: what it does not know it leaves unjudged.
+/// Never returns an error. Unsupported input gives no verdict.
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     Ok(ladder::judge(Box::new(MonotonicReads::default()), question))
 }
@@ -37,7 +40,8 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
 #[derive(Clone, Debug, Default)]
 pub(super) struct MonotonicReads {
     seen: PerSession<Seen>,
-    /// Reads under way in sessions that had seen something, with the floor as they began.
+    /// The reads in progress in sessions that had already seen a write. Each read is paired with
+    /// the last-invoked write that its session had seen when the read began.
     open_reads: BTreeMap<OperationId, Sighting>,
     deletes: Deletes,
 }
@@ -49,21 +53,22 @@ struct Sighting {
     read: OperationId,
 }
 
-/// What the reads of one session have seen of one key.
+/// The writes to one key that a session's reads have seen.
 #[derive(Clone, Debug, Default)]
 struct Seen {
-    /// The write that was invoked last.
+    /// The last-invoked write that the session has seen.
     floor: Option<Sighting>,
-    /// The writes that do not surely come before it, itself among them.
+    /// The writes seen that are not surely before `floor`, including `floor` itself.
     recent: Vec<SeenWrite>,
-    /// Reads of the session under way that go by a floor, which may be an older one.
+    /// The number of the session's reads in progress that are checked against the current `floor`
+    /// or an earlier one.
     open_reads: u32,
 }
 
 #[derive(Clone, Copy, Debug)]
 struct SeenWrite {
     sighting: Sighting,
-    /// The first read that began after the sighting and returned something else.
+    /// The first read that began after this write was seen and that returned a different value.
     left_by: Option<OperationId>,
 }
 
@@ -169,7 +174,8 @@ impl MonotonicReads {
 }
 
 impl Seen {
-    /// The first sighting of the write that is seen now, and the read that left it before this one began.
+    /// Checks whether the session saw the write in `now` earlier and then read something else
+    /// before the current read began. If so, returns the first sighting and the intervening read.
     fn left_before(&self, history: &History, now: Sighting) -> Option<(Sighting, OperationId)> {
         let seen = self.recent.iter().find(|s| s.sighting.write == now.write)?;
         let left_by = seen.left_by?;
@@ -177,7 +183,8 @@ impl Seen {
         left.then_some((seen.sighting, left_by))
     }
 
-    /// `read` returned what is given: all other writes seen before it began are behind it.
+    /// Records that `read` returned `returned`, which supersedes all other writes seen before the
+    /// read began.
     fn leave(&mut self, history: &History, read: OperationId, returned: Option<OperationId>) {
         let began = Some(history.invoked(read));
         for seen in &mut self.recent {
@@ -205,7 +212,7 @@ impl Seen {
     }
 }
 
-/// A session that had seen `floor` saw nothing.
+/// Builds the witness for a session that saw `floor` and then read nothing.
 fn vanished(
     history: &History,
     floor: OperationId,
@@ -218,7 +225,8 @@ fn vanished(
     witness(history, vec![floor, shown_by, read], &summary, &reason)
 }
 
-/// A session that had seen `floor` saw a write that surely comes before it.
+/// Builds the witness for a session that saw `floor` and then saw a write that is surely before
+/// `floor`.
 fn went_back(history: &History, floor: Sighting, now: Sighting) -> Witness {
     let newer = left_behind(history.operation(floor.write));
     let older = left_behind(history.operation(now.write));
@@ -230,7 +238,7 @@ fn went_back(history: &History, floor: Sighting, now: Sighting) -> Witness {
     witness(history, operations, &summary, &reason)
 }
 
-/// A session saw a write again after something else.
+/// Builds the witness for a session that saw a write again after seeing something else.
 fn came_back(history: &History, first: Sighting, left_by: OperationId, now: Sighting) -> Witness {
     let value = left_behind(history.operation(now.write));
     let (reason, summary) = match history.operation(left_by).returned() {

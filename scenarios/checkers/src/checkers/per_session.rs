@@ -1,4 +1,4 @@
-//! A value for each session and key, in pages that forks share.
+//! A map with a value for each session and key, stored in pages that forks share.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -6,7 +6,7 @@ use std::sync::Arc;
 use crate::history::pages::Pages;
 use crate::history::{KeyId, SessionId};
 
-/// A value for each session and key.
+/// A map with a value for each session and key.
 #[derive(Clone, Debug)]
 pub(super) struct PerSession<T> {
     sessions: Pages<Arc<BTreeMap<KeyId, T>>>,

@@ -1,8 +1,9 @@
-//! What is asked of a judge that looks at a whole history, and what it rules.
+//! The input and the result of a whole-history checker.
 //!
-//! A judge gets a [`Question`] and returns a [`Ruling`]: the guarantee holds, or it falls and here is the proof, or
-//! nobody can say within the budget. What a judge does not understand (a function that its model lacks, a value of
-//! another shape) is [`Unsupported`]: bad input, never a verdict.
+//! A checker takes a [`Question`] and returns a [`Ruling`]. The ruling is that the guarantee holds,
+//! that it is violated, with a proof, or that it could not be decided within the budget. Input that
+//! a checker does not understand, such as a function that its model lacks or a value of the wrong
+//! shape, gives an [`Unsupported`] error rather than a verdict.
 
 use seedbed_sim::Instant;
 
@@ -10,21 +11,21 @@ use crate::history::{History, KeyId, Place, Value};
 
 use super::{Disturbance, FinalState, Judgement, Terms, Witness};
 
-/// A history, and how to read it.
+/// A history, with the information needed to interpret it.
 #[derive(Clone, Copy, Debug)]
 pub struct Question<'a> {
-    /// What clients saw.
+    /// The history of client operations.
     pub history: &'a History,
-    /// How to read it.
+    /// The settings for interpreting the history.
     pub setting: &'a Setting,
-    /// What the replicas held in the end, where anybody looked.
+    /// The final contents of the replicas, if they are known.
     pub finals: Option<&'a FinalState>,
-    /// The end of the run.
+    /// The time at which the run ended.
     pub at: Instant,
 }
 
 impl<'a> Question<'a> {
-    /// The final contents, where they mean something; else why they do not.
+    /// Returns the final contents, or the reason why they cannot be checked.
     pub(super) fn contents(&self) -> Result<&'a FinalState, String> {
         let Some(state) = self.finals else {
             return Err("the final contents of the replicas are unknown".to_owned());
@@ -33,29 +34,29 @@ impl<'a> Question<'a> {
     }
 }
 
-/// How to read a history: nothing in it says so.
+/// The settings for interpreting a history, which the history itself does not contain.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Setting {
-    /// What kind of object the keys name.
+    /// The kind of object that each key names.
     pub model: Model,
-    /// What each of them holds at first; `None`: it is absent, or empty.
+    /// The initial value of every key, or `None` if keys start absent or empty.
     pub initial: Option<Value>,
-    /// Whether that is known.
+    /// Whether the initial values are known.
     pub initial_state: InitialState,
-    /// What a read says that returned nothing.
+    /// The meaning of a read that returned nothing.
     pub null_read: NullRead,
-    /// Which order of events is to be believed.
+    /// The event ordering that checkers can rely on.
     pub order: Order,
-    /// How much a search may cost.
+    /// The limit on the cost of a search.
     pub budget: Budget,
-    /// How far a guarantee that can be missed by a little may be missed.
+    /// The tolerances for guarantees that allow a bounded deviation.
     pub terms: Terms,
-    /// Which faults held, in order of their beginnings, where anybody knows.
+    /// The faults that occurred, in order of their start times, if they are known.
     pub faults: Vec<Disturbance>,
 }
 
 impl Setting {
-    /// The same on these terms.
+    /// Returns a copy of these settings with the tolerances in `terms` applied.
     pub fn on(&self, terms: Terms) -> Self {
         let budget = Budget {
             states: terms.budget.unwrap_or(self.budget.states),
@@ -71,8 +72,9 @@ impl Setting {
 }
 
 impl Setting {
-    /// Whether a read may have found `value` under a key because it was there at first. Where nobody knows what was there, it
-    /// was there if nobody ever wrote it. A key that no operation has used is `None`.
+    /// Returns whether `value` may be the initial value of a key. If the initial state is unknown,
+    /// this is true of any value that no operation wrote. `key` is `None` if no operation has used
+    /// the key.
     pub(crate) fn may_be_initial(
         &self,
         history: &History,
@@ -104,68 +106,69 @@ impl Default for Setting {
     }
 }
 
-/// What kind of object a key names: which functions it has, and what they do.
+/// The kind of object that a key names, which defines its functions and their behaviour.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Model {
-    /// Read, write, delete.
+    /// A register that supports read, write and delete.
     Register,
-    /// Read, write, compare-and-set.
+    /// A register that supports read, write and compare-and-set.
     CasRegister,
-    /// Read, write, append to a text or a list.
+    /// A text or list that supports read, write and append.
     AppendKv,
-    /// Insert, remove, contains, and read the whole.
+    /// A set that supports insert, remove, contains, and reading all elements.
     Set,
-    /// Enqueue and dequeue, first in, first out.
+    /// A first-in, first-out queue that supports enqueue and dequeue.
     Queue,
-    /// Enqueue and dequeue, in any order.
+    /// A queue that may dequeue its elements in any order.
     UnorderedQueue,
-    /// Add, and read the sum.
+    /// A counter that supports adding and reading the sum.
     Counter,
-    /// Acquire, and release by the holder.
+    /// A lock that can be acquired, and released by its holder.
     Lock,
 }
 
-/// What is known of what keys hold at first.
+/// The extent to which the keys' initial values are known.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum InitialState {
-    /// All of them hold the initial value of the setting.
+    /// Every key starts with the initial value in the settings.
     #[default]
     Given,
-    /// Nothing: the history is an excerpt, or the store was not empty. Each key held something of its own, which may be
-    /// whatever explains the history, but is the same for all who read it. The initial value of the setting counts for
-    /// nothing.
+    /// The initial values are unknown, because the history is an excerpt or the store was not
+    /// empty. Each key may start with any value that explains the history, but all readers must see
+    /// the same one. The initial value in the settings is ignored.
     Any,
 }
 
-/// What a read says that returned nothing.
+/// The meaning of a read that returned nothing.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NullRead {
-    /// That it found the initial value, which is nothing, or a delete.
+    /// The read found either the absent initial value or the result of a delete.
     Initial,
-    /// Nothing at all: it is always legal. Some clients log reads so whose result they did not keep.
+    /// The read carries no information and is always legal. Some clients log a read in this way if
+    /// they did not keep its result.
     Any,
 }
 
-/// Which order of events is to be believed.
+/// The event ordering that checkers can rely on.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Order {
-    /// The order of the history: an operation that ended before another began came first.
+    /// Real-time order, in which an operation that ended before another began precedes it.
     RealTime,
-    /// Only the order within each session; the history has no real time.
+    /// Only the order within each session. The history has no real-time order.
     Session,
 }
 
-/// How much a search may cost, in numbers that are the same on every machine.
+/// The limit on the cost of a search, in units that are the same on every machine.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Budget {
-    /// States that are looked at.
+    /// The maximum number of states to explore.
     pub states: u64,
-    /// Bytes of what has been looked at and is remembered.
+    /// The maximum number of bytes used to remember explored states.
     pub bytes: u64,
 }
 
 impl Default for Budget {
-    /// Ten million states and a gibibyte, some seconds.
+    /// Allows ten million states and one gibibyte, which corresponds to a few seconds.
     fn default() -> Self {
         Self {
             states: 10_000_000,
@@ -174,49 +177,51 @@ impl Default for Budget {
     }
 }
 
-/// What a judge rules.
+/// The result of a whole-history checker.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Ruling {
     /// Whether the guarantee holds.
     pub finding: Finding,
-    /// How many states were looked at.
+    /// The number of states explored.
     pub states: u64,
 }
 
-/// Whether a guarantee holds.
+/// A checker's conclusion about whether a guarantee holds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Finding {
-    /// There is an order, or a view, that explains everything.
+    /// Some order or view explains the whole history.
     Holds,
-    /// There is none.
+    /// No order or view explains the history.
     Violated {
-        /// The proof that was found first.
+        /// The first proof that was found.
         first: Box<Witness>,
-        /// How many proofs were found.
+        /// The number of proofs found.
         count: u64,
     },
-    /// The budget ran out, or the history does not show what is needed; the reason, as half a sentence.
+    /// The budget ran out, or the history lacks the necessary information. The string gives the
+    /// reason as a clause.
     Undecided(String),
 }
 
-/// A function that the model lacks, or a value of another shape: bad input.
+/// The error for invalid input, such as a function that the model lacks or a value of the wrong
+/// shape.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 #[error("{what}")]
 pub struct Unsupported {
-    /// The event.
+    /// The position of the offending event.
     pub place: Place,
-    /// What it is, and what was expected.
+    /// A description of what was found and what was expected.
     pub what: String,
 }
 
-/// A judge that looks at a whole history.
+/// A function that checks a whole history.
 ///
 /// # Errors
-/// When the history holds what the judge's model does not know.
+/// Returns an error if the history contains something that the checker's model does not support.
 pub type Check = fn(&Question<'_>) -> Result<Ruling, Unsupported>;
 
 impl Ruling {
-    /// A ruling that nobody can give; the reason, as half a sentence.
+    /// Creates an undecided ruling. `reason` is a clause that explains why.
     pub(super) fn undecided(reason: impl Into<String>) -> Self {
         Self {
             finding: Finding::Undecided(reason.into()),
@@ -224,14 +229,14 @@ impl Ruling {
         }
     }
 
-    /// Says how many proofs there are, where only the first was written down.
+    /// Sets the total number of proofs, for a checker that recorded only the first proof.
     pub(super) fn count(&mut self, proofs: u64) {
         if let Finding::Violated { count, .. } = &mut self.finding {
             *count = proofs;
         }
     }
 
-    /// A ruling from the proofs that were found.
+    /// Creates a ruling from the proofs that were found.
     pub fn from_witnesses(witnesses: Vec<Witness>, states: u64) -> Self {
         let count = witnesses.len() as u64;
         let finding = match witnesses.into_iter().next() {

@@ -1,17 +1,19 @@
 //! **Read your writes**: a session sees its own acknowledged updates.
 //!
-//! *Viotti and Vukolić 2016: session order from writes to reads lies within visibility.* The rule, by
-//! [what the history proves](super): let `u` be an update of the session, acknowledged before the session's read `r` of
-//! the same key began. `r` violates the guarantee when it returns
-//! - the value of a write that surely comes before `u`, or
-//! - nothing, and no delete can come after `u`.
+//! *Viotti and Vukolić 2016: session order from writes to reads lies within visibility.* The rule
+//! is based on [what the history proves](super). Let `u` be an update by the session that was
+//! acknowledged before the session's read `r` of the same key began. Then `r` violates the
+//! guarantee if it returns either of the following:
+//! - The value of a write that is surely before `u`.
+//! - Nothing, if no delete can come after `u`.
 //!
-//! The same promise may be made to a user, whichever of their devices they read on: `read-your-writes-across-devices`. Then
-//! "the session" is all sessions of one user.
+//! `read-your-writes-across-devices` makes the same guarantee to a user, whichever device they read
+//! on. "The session" then means all of that user's sessions.
 //!
-//! For each session and key only the update that was invoked last counts: whatever surely comes before another one
-//! surely comes before this one, since it took effect before the other was invoked. So the state is one number for each
-//! session and key, and an event costs one look-up in it.
+//! For each session and key, only the last-invoked update matters. Any write that is surely before
+//! another of the session's updates took effect before that update was invoked, and so is also
+//! surely before the last one. The state is therefore one number per session and key, and each
+//! event costs one lookup.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,27 +30,27 @@ use super::{OnlineChecker, Question, Ruling, Unsupported, Witness, ladder};
 /// See the [module](self).
 ///
 /// # Errors
-/// Never: what it does not know it leaves unjudged.
+/// Never returns an error. Unsupported input gives no verdict.
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     Ok(ladder::judge(Box::new(ReadYourWrites::default()), question))
 }
 
-/// The same for users.
+/// Checks the guarantee across all of each user's sessions.
 ///
 /// # Errors
-/// As [`check`].
+/// Never returns an error, like [`check`].
 pub(super) fn check_across_devices(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let checker = ReadYourWrites::across_devices();
     Ok(ladder::judge(Box::new(checker), question))
 }
 
-/// To whom it is promised that they see their own updates.
+/// The scope within which updates must be visible to their author.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 enum Promise {
-    /// To each session.
+    /// Each session must see its own updates.
     #[default]
     ToSessions,
-    /// To each user, with all their sessions.
+    /// Each user must see the updates from all of their sessions.
     ToUsers,
 }
 
@@ -56,11 +58,12 @@ enum Promise {
 #[derive(Clone, Debug, Default)]
 pub(super) struct ReadYourWrites {
     promise: Promise,
-    /// Where it is promised to users: the first session of each, which stands for all of theirs.
+    /// Each user's first session. If the guarantee applies to users, this session stands in for all
+    /// of the user's sessions.
     users: BTreeMap<Arc<str>, SessionId>,
-    /// The session's acknowledged update of the key that was invoked last.
+    /// The last-invoked acknowledged update for each session and key.
     floors: PerSession<Option<OperationId>>,
-    /// Reads under way, with the update that they must see.
+    /// The reads in progress, each with the update that it must see.
     open_reads: BTreeMap<OperationId, OperationId>,
     deletes: Deletes,
 }
@@ -100,7 +103,7 @@ impl Promise {
 }
 
 impl ReadYourWrites {
-    /// Promised to users.
+    /// Creates a checker that applies the guarantee to users rather than sessions.
     pub(super) fn across_devices() -> Self {
         Self {
             promise: Promise::ToUsers,
@@ -108,7 +111,8 @@ impl ReadYourWrites {
         }
     }
 
-    /// The session whose updates an operation's session must see, as it counts here.
+    /// Returns the session under which an operation is tracked. The operation must see that
+    /// session's updates.
     fn whose(&mut self, operation: &Operation) -> SessionId {
         if self.promise == Promise::ToSessions {
             return operation.session;
@@ -175,7 +179,8 @@ impl ReadYourWrites {
     }
 }
 
-/// The session's, or the user's, `read` missed their update `floor`, and found what the `older` write had left, or nothing.
+/// Builds the witness for a `read` that returned the `older` write or nothing, and so missed
+/// `floor`, an update by its own session or user.
 fn missed(
     history: &History,
     promise: Promise,

@@ -1,4 +1,4 @@
-//! How witnesses are told: operations as sentences in virtual time.
+//! Formats witnesses as stories, in which each operation is a sentence with its virtual time.
 
 use std::collections::BTreeMap;
 
@@ -9,23 +9,26 @@ use crate::history::{
     Completion, Function, History, Operation, OperationId, Place, Value, without_padding,
 };
 
-/// Longer names and values are cut, so that a story keeps to its lines.
+/// The length in characters above which names and values are truncated, so that a story's lines
+/// stay short.
 const TEXT_CHARS_MAX: usize = 28;
 
-/// So much is told before the place where two long values differ.
+/// The number of characters shown before the position at which two long values differ.
 const CHARS_BEFORE_DIFFERENCE: usize = 10;
 
-/// By what stories say when something happened.
+/// The way in which a story indicates when an event happened.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Clock<'a> {
-    /// By virtual time, or by the times that a file gives.
+    /// By virtual time, or by the times given in a file.
     Times,
-    /// By lines of the file that the history stands in, since it gives no times: the line, from 1, for each place.
+    /// By line number, for a history file that has no times. The slice gives the line of each
+    /// event, starting at 1.
     Lines(&'a [u64]),
 }
 
 impl Clock<'_> {
-    /// `12.300 ms`, or `line 12`: what happened at `at`, in the history's order at `place`.
+    /// Describes when an event happened, such as `12.300 ms` or `line 12`, given its time `at` and
+    /// its position `place` in the history.
     pub fn name(self, at: Instant, place: Place) -> String {
         match self {
             Self::Times => at.to_string(),
@@ -37,19 +40,21 @@ impl Clock<'_> {
     }
 }
 
-/// How one story is told: by which clock, and how long values are cut.
+/// The format of one story. It determines the clock to use and the way in which long values are
+/// truncated.
 #[derive(Clone, Debug)]
 pub(super) struct StoryFormat<'a> {
     pub(super) clock: Clock<'a>,
-    /// Long values that would look alike if only their beginnings were told, as they are written; and from which character on
-    /// each of them differs from the one that is most like it.
+    /// The long values that would look identical if truncated. Each maps to the index of the first
+    /// character at which it differs from the most similar value.
     differs_from: BTreeMap<String, usize>,
-    /// The same for long lists, by the index of the first element that differs.
+    /// The long lists that would look identical if truncated, each with the index of its first
+    /// differing element.
     list_differs_from: BTreeMap<Value, usize>,
 }
 
 impl<'a> StoryFormat<'a> {
-    /// For a story in which these values are told.
+    /// Creates the format for a story that contains these values.
     pub(super) fn new<'v>(clock: Clock<'a>, values: impl IntoIterator<Item = &'v Value>) -> Self {
         let (lists, others): (Vec<&Value>, Vec<&Value>) =
             values.into_iter().partition(|it| it.as_list().is_some());
@@ -60,7 +65,7 @@ impl<'a> StoryFormat<'a> {
         texts.sort_unstable();
         texts.dedup();
         let mut differs_from = BTreeMap::new();
-        // What is most like a text stands beside it.
+        // After sorting, the most similar text is a neighbour.
         for pair in texts.windows(2) {
             if shorten(&pair[0]) != shorten(&pair[1]) {
                 continue;
@@ -79,13 +84,13 @@ impl<'a> StoryFormat<'a> {
         }
     }
 
-    /// What happened at `at`, in the history's order at `place`: see [`Clock::name`].
+    /// Describes when an event happened. See [`Clock::name`].
     pub(super) fn name(&self, at: Instant, place: Place) -> String {
         self.clock.name(at, place)
     }
 
-    /// A value as JSON shows it, cut where it is long: around the place where it differs from another one of the story, if
-    /// its beginning does not tell it from that.
+    /// Formats a value as JSON, truncating it if it is long. If the start of the value is the same
+    /// as that of another value in the story, the part around the difference is shown instead.
     pub(super) fn quote(&self, value: &Value) -> String {
         if let Some((list, &from)) = value.as_list().zip(self.list_differs_from.get(value)) {
             let part = long_lists::abbreviate(list, from.saturating_sub(1));
@@ -109,13 +114,13 @@ impl<'a> StoryFormat<'a> {
         format!("{part:?}")
     }
 
-    /// A value in quotes, or `nothing`.
+    /// Returns a value in quotes, or `nothing`.
     pub(super) fn quote_or_nothing(&self, value: Option<&Value>) -> String {
         value.map_or_else(|| "nothing".to_owned(), |value| self.quote(value))
     }
 }
 
-/// The values that an operation carries and returned.
+/// Iterates over an operation's argument values and its returned value.
 pub(super) fn values(operation: &Operation) -> impl Iterator<Item = &Value> {
     let expected = match &operation.function {
         Function::CompareAndSet { expected, .. } => expected.as_ref(),
@@ -134,17 +139,19 @@ pub(super) fn values(operation: &Operation) -> impl Iterator<Item = &Value> {
         .flatten()
 }
 
-/// `12.300 ms  user 1234 writes 55555 = "Sounds good!"; l1 acknowledges at 13.100 ms`.
+/// Describes an operation, as in `12.300 ms user 1234 writes 55555 = "Sounds good!"; l1
+/// acknowledges at 13.100 ms`.
 pub(super) fn tell(history: &History, id: OperationId) -> String {
     tell_by(history, id, Clock::Times)
 }
 
-/// The same, by another clock: `line 12  process 3 reads x and gets 2 at line 13`.
+/// Describes an operation using the given clock, as in
+/// `line 12  process 3 reads x and gets 2 at line 13`.
 pub(super) fn tell_by(history: &History, id: OperationId, clock: Clock<'_>) -> String {
     tell_in(history, id, &StoryFormat::new(clock, []))
 }
 
-/// The same as part of a story.
+/// Describes an operation using the format of a story.
 pub(super) fn tell_in(history: &History, id: OperationId, format: &StoryFormat<'_>) -> String {
     let operation = history.operation(id);
     let began = format.name(operation.invoked_at, history.invoked(id));
@@ -160,12 +167,13 @@ pub(super) fn tell_in(history: &History, id: OperationId, format: &StoryFormat<'
     )
 }
 
-/// Instants stand below each other: `     12.300 ms`.
+/// Formats an instant right-aligned, so that times line up, as in `     12.300 ms`.
 pub(super) fn clock(at: Instant) -> String {
     format!("{at:>14}")
 }
 
-/// Who invoked an operation: a name such as `ann`, `user 1234` if the name is a number, or `process 3` if there is none.
+/// Returns the name of the user who invoked an operation. This is a name such as `ann`, `user 1234`
+/// if the name is a number, or `process 3` if there is no name.
 ///
 /// Names keep their case, so a sentence should not begin with one.
 pub fn user(operation: &Operation) -> String {
@@ -179,7 +187,7 @@ pub fn user(operation: &Operation) -> String {
     }
 }
 
-/// What a sentence calls an operation: `read`, `compare-and-set`.
+/// Returns the noun for an operation, such as `read` or `compare-and-set`.
 pub(super) fn noun(operation: &Operation) -> &'static str {
     match &operation.function {
         Function::CompareAndSet { .. } => "compare-and-set",
@@ -191,19 +199,20 @@ pub(super) fn noun(operation: &Operation) -> &'static str {
     }
 }
 
-/// `1 addition`, `2 additions`.
+/// Formats a count with its noun, such as `1 addition` or `2 additions`.
 pub(super) fn counted(count: usize, noun: &str) -> String {
     let plural = if count == 1 { "" } else { "s" };
     format!("{count} {noun}{plural}")
 }
 
-/// The line that follows a story's operations if it omits some: `(48 earlier additions are not shown.)`.
+/// Returns the line that follows a story's operations if some are omitted, such as
+/// `(48 earlier additions are not shown.)`.
 pub(super) fn omitted(count: usize, noun: &str) -> Option<String> {
     let verb = if count == 1 { "is" } else { "are" };
     (count > 0).then(|| format!("({} {verb} not shown.)", counted(count, noun)))
 }
 
-/// A name or value, cut where it is long.
+/// Returns a name or value, truncated if it is long.
 pub fn shorten(text: &str) -> String {
     if !is_long(text) {
         return text.to_owned();
@@ -216,7 +225,7 @@ pub(super) fn is_long(text: &str) -> bool {
     text.chars().count() > TEXT_CHARS_MAX
 }
 
-/// What an operation is about: its key, or `the object` where the history has no keys.
+/// Returns an operation's key, or `the object` if the history has no keys.
 pub fn object(operation: &Operation) -> String {
     match &*operation.key {
         "" => "the object".to_owned(),
@@ -224,7 +233,7 @@ pub fn object(operation: &Operation) -> String {
     }
 }
 
-/// A value as JSON shows it, without padding, and cut if it is long.
+/// Formats a value as JSON without its padding, truncating it if it is long.
 pub(super) fn abbreviate(value: &Value) -> String {
     match value {
         Value::Text(text) => format!("{:?}", shorten(&without_padding(text))),
@@ -233,7 +242,7 @@ pub(super) fn abbreviate(value: &Value) -> String {
     }
 }
 
-/// A value in a witness: abbreviated, and with a [`fingerprint`] if that leaves anything out.
+/// Formats an abbreviated value for a witness, adding a [`fingerprint`] if anything is omitted.
 pub(super) fn quote(value: &Value) -> String {
     let (text, abbreviation) = (value.to_string(), abbreviate(value));
     let is_complete = match value {
@@ -247,37 +256,38 @@ pub(super) fn quote(value: &Value) -> String {
     }
 }
 
-/// A value in a witness, or `nothing`.
+/// Formats a value for a witness, or returns `nothing`.
 pub(super) fn quote_option(value: Option<&Value>) -> String {
     value.map_or_else(|| "nothing".to_owned(), quote)
 }
 
-/// A value in quotes, without padding and cut if it is long, or `nothing`.
+/// Returns a value in quotes, without padding and truncated if it is long, or `nothing` if there is
+/// no value.
 pub fn quote_or_nothing(value: Option<&Value>) -> String {
     value.map_or_else(|| "nothing".to_owned(), abbreviate)
 }
 
-/// What an update left behind: a value in quotes, or `nothing` for a delete.
+/// Returns the value that an update wrote, in quotes, or `nothing` for a delete.
 pub(super) fn left_behind(operation: &Operation) -> String {
     quote_option(operation.written())
 }
 
-/// `the write of "a"`, `the delete`.
+/// Describes an update as a noun phrase, such as `the write of "a"` or `the delete`.
 pub fn the_update(operation: &Operation) -> String {
     format!("the {}", update_noun(operation))
 }
 
-/// Names an update without an article: `write of "a"`, `delete`.
+/// Describes an update as a noun phrase without an article, such as `write of "a"` or `delete`.
 pub fn update_noun(operation: &Operation) -> String {
     describe_update(operation, &abbreviate)
 }
 
-/// The same in a witness.
+/// Describes an update as a noun phrase for a witness.
 pub(super) fn quote_update(operation: &Operation) -> String {
     quote_update_in(operation, &StoryFormat::new(Clock::Times, []))
 }
 
-/// `their own write of "a"`.
+/// Describes an update as the reader's own, as in `their own write of "a"`.
 pub(super) fn their_own(update: &Operation) -> String {
     let format = StoryFormat::new(Clock::Times, []);
     format!(
@@ -286,7 +296,7 @@ pub(super) fn their_own(update: &Operation) -> String {
     )
 }
 
-/// [`quote_update`] as part of a story.
+/// Like [`quote_update`], but uses the format of a story.
 pub(super) fn quote_update_in(operation: &Operation, format: &StoryFormat<'_>) -> String {
     format!(
         "the {}",
@@ -314,7 +324,7 @@ fn describe_update(operation: &Operation, quote: &dyn Fn(&Value) -> String) -> S
     }
 }
 
-/// The time between two instants, rounded to what a person compares: `6.9 ms`.
+/// Formats the time between two instants, rounded to a readable precision, such as `6.9 ms`.
 pub(super) fn between(earlier: Instant, later: Instant) -> String {
     let nanos = later.since(earlier).as_nanos();
     let grain = match nanos {
@@ -353,7 +363,7 @@ fn asks(operation: &Operation, format: &StoryFormat<'_>) -> String {
     }
 }
 
-/// How it ended, at the time `at`.
+/// Describes the outcome of an operation that ended at the time `at`.
 fn ends(operation: &Operation, at: &str, format: &StoryFormat<'_>) -> String {
     let Some(completed) = &operation.completed else {
         return "; no answer yet".to_owned();
@@ -381,7 +391,7 @@ fn ends(operation: &Operation, at: &str, format: &StoryFormat<'_>) -> String {
     }
 }
 
-/// With its first letter large.
+/// Capitalises the first letter of `text`.
 pub(super) fn capital(text: &str) -> String {
     let mut chars = text.chars();
     chars

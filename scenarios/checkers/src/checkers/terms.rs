@@ -1,8 +1,10 @@
-//! The terms on which a guarantee is asked for: how far it may be missed, and how hard to look.
+//! The parameters (*terms*) of a check, which set a guarantee's tolerances and limit the effort
+//! spent on checking it.
 //!
-//! Most guarantees hold or fall. Some are promises with a number in them: reads at most *2 versions* behind, outages of at
-//! most *100 ms*. The number is no part of the guarantee's name, and one scenario may expect the same guarantee on several
-//! terms: within 150 ms it holds, within 50 ms it falls.
+//! Most guarantees simply hold or are violated. Some include a bound, such as reads that are at
+//! most *2 versions* behind or outages of at most *100 ms*. The bound is not part of the
+//! guarantee's name, so one scenario can check the same guarantee with different bounds. For
+//! example, a guarantee may hold with a bound of 150 ms and be violated with 50 ms.
 
 use std::fmt;
 
@@ -10,54 +12,55 @@ use seedbed_sim::{Instant, Span};
 
 use super::Model;
 
-/// On what terms a guarantee is asked for. `None` everywhere: on no special ones.
+/// The parameters with which a guarantee is checked. If every field is `None`, the defaults apply.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Terms {
-    /// How many versions behind reads may be.
+    /// The maximum number of versions by which a read may be behind.
     pub versions: Option<u64>,
-    /// How long out of date reads may be.
+    /// The maximum time by which a read may be out of date.
     pub time: Option<Span>,
-    /// How long an outage may take.
+    /// The maximum duration of an outage.
     pub outage: Option<Span>,
-    /// How long after the last fault was lifted nothing may fail any more.
+    /// The time allowed for recovery after the last fault is lifted. Once it has passed, operations
+    /// must no longer fail.
     pub recovery: Option<Span>,
-    /// How many operations may be refused, or end without anybody knowing how.
+    /// The maximum number of operations that may be refused or end with an unknown outcome.
     pub failures: Option<u64>,
-    /// How many siblings a key may have.
+    /// The maximum number of siblings that a key may have.
     pub siblings: Option<u64>,
-    /// Where an acknowledged update has to stand in the end.
+    /// The replicas that must hold an acknowledged update at the end of the run.
     pub level: Option<Level>,
-    /// What kind of object the keys name; the setting's own unless given.
+    /// The kind of object that the keys refer to. It defaults to the model in the `Setting`.
     pub model: Option<Model>,
-    /// How many states a search may look at.
+    /// The maximum number of states that a search may examine.
     pub budget: Option<u64>,
 }
 
-/// A field of [`Terms`], by the name that scenario files use.
+/// A field of [`Terms`], identified by the name used in scenario files.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Term {
-    /// `versions`, a count.
+    /// The `versions` term, which is a count.
     Versions,
-    /// `time`, a length of time.
+    /// The `time` term, which is a duration.
     Time,
-    /// `outage`, a length of time.
+    /// The `outage` term, which is a duration.
     Outage,
-    /// `recovery`, a length of time.
+    /// The `recovery` term, which is a duration.
     Recovery,
-    /// `failures`, a count.
+    /// The `failures` term, which is a count.
     Failures,
-    /// `siblings`, a count.
+    /// The `siblings` term, which is a count.
     Siblings,
-    /// `level`, by name.
+    /// The `level` term, which is the name of a level.
     Level,
-    /// `model`, by name.
+    /// The `model` term, which is the name of a model.
     Model,
-    /// `budget`, a count of states.
+    /// The `budget` term, which is a number of states.
     Budget,
 }
 
 impl Term {
-    /// All of them.
+    /// All terms.
     pub const ALL: &'static [Self] = &[
         Self::Versions,
         Self::Time,
@@ -70,7 +73,7 @@ impl Term {
         Self::Budget,
     ];
 
-    /// Its name in files.
+    /// Returns the term's name in scenario files.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Versions => "versions",
@@ -86,27 +89,30 @@ impl Term {
     }
 }
 
-/// On which replicas an acknowledged update has to stand in the end, for it to count as durable.
+/// The replicas that must hold an acknowledged update at the end of a run for the update to count
+/// as durable.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Level {
-    /// `any`: on one of them. Whoever asks all of them finds it.
+    /// The level `any` requires at least one replica, so that querying all replicas finds the
+    /// update.
     Any,
-    /// `majority`: on more than half.
+    /// The level `majority` requires more than half of the replicas.
     Majority,
-    /// `all`: on every one, which is what replication promises once it has come to rest.
+    /// The level `all` requires every replica, which replication guarantees once the system has
+    /// settled.
     #[default]
     All,
 }
 
 impl Level {
-    /// All of them, by their names in files.
+    /// All levels with their names in scenario files.
     pub const CATALOG: &'static [(&'static str, Self)] = &[
         ("any", Self::Any),
         ("majority", Self::Majority),
         ("all", Self::All),
     ];
 
-    /// Its name in files.
+    /// Returns the name used in scenario files.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Any => "any",
@@ -115,7 +121,7 @@ impl Level {
         }
     }
 
-    /// Of `count` replicas, how many must have it.
+    /// Returns how many of `count` replicas must hold the update.
     pub const fn needed(self, count: usize) -> usize {
         match self {
             Self::Any => 1,
@@ -125,24 +131,26 @@ impl Level {
     }
 }
 
-/// A fault that held for a while, where anybody wrote down when: from outside, like everything that a judge sees.
+/// A fault and the recorded period during which it was active. Like all inputs to a checker, it is
+/// observable from outside the system.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Disturbance {
-    /// `crash f2`.
+    /// A description of the fault, such as `crash f2`.
     pub what: String,
-    /// When it began.
+    /// The time at which the fault began.
     pub from: Instant,
-    /// When it was lifted; `None` when it held to the end.
+    /// The time at which the fault was lifted, or `None` if it lasted until the end.
     pub to: Option<Instant>,
 }
 
 impl Terms {
-    /// Whether they are no special ones.
+    /// Returns whether all parameters are unset.
     pub fn are_plain(&self) -> bool {
         *self == Self::default()
     }
 
-    /// The name of a check on these terms: `bounded-staleness (versions 2, time 50 ms)`.
+    /// Returns the name of a check together with these parameters, as in
+    /// `bounded-staleness (versions 2, time 50 ms)`.
     pub fn label(&self, check: &str) -> String {
         if self.are_plain() {
             check.to_owned()
@@ -152,7 +160,7 @@ impl Terms {
     }
 }
 
-/// `versions 2, time 50 ms`.
+/// Formats the parameters that are set, as in `versions 2, time 50 ms`.
 impl fmt::Display for Terms {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         let count = |it: Option<u64>| it.map(|it| it.to_string());

@@ -1,12 +1,14 @@
-//! Why a value that an operation saw comes from no successful write: it is a list of siblings, its write failed, or it has none.
+//! Explanations for an observed value that no successful write produced. Such a value is a list of
+//! siblings, the value of a failed write, or a value that was never written.
 
 use std::collections::BTreeMap;
 
 use super::story::quote_update;
 use crate::history::{Function, History, Operation, OperationId, Value};
 
-/// The writes of the siblings that a read returned. Empty unless the result is a list that nobody wrote whole, and somebody wrote
-/// each element.
+/// Returns the writes that produced the siblings in a read's result. The result counts as siblings
+/// if it is a list whose elements were each written separately but never as a whole list.
+/// Otherwise, no writes are returned.
 pub(super) fn sibling_writes(history: &History, read: &Operation) -> Vec<OperationId> {
     let key = history.key_id(read.id);
     let unwritten = read
@@ -20,7 +22,8 @@ pub(super) fn sibling_writes(history: &History, read: &Operation) -> Vec<Operati
     writes.unwrap_or_default()
 }
 
-/// A failed update whose value or element `observer` saw, although no other update can have supplied it. O(n log n).
+/// Returns a failed update if `observer` saw its value or element and no other update could have
+/// supplied that value or element. This takes O(n log n) time.
 pub(super) fn failed_source(
     history: &History,
     observer: &Operation,
@@ -51,7 +54,7 @@ pub(super) fn failed_source(
                 candidates.remove(value);
             }
         } else if let Some(failed) = candidates.get_mut(value) {
-            // Prefer the latest update that began in time.
+            // Prefer the latest update that began before the observer completed.
             let is_in_time = Some(history.invoked(update.id)) < history.completed(observer.id);
             if is_in_time || failed.is_none() {
                 *failed = Some(update.id);
@@ -61,12 +64,13 @@ pub(super) fn failed_source(
     candidates.into_values().flatten().min()
 }
 
-/// Why a read of siblings violates a guarantee of registers, as half a sentence.
+/// Returns a sentence fragment that explains why a read of siblings violates a register's
+/// guarantee.
 pub(super) fn siblings_reason(count: usize) -> String {
     format!("these are {count} siblings, and a register has only one value at a time")
 }
 
-/// Why the value of a failed update must not be seen, as half a sentence.
+/// Returns a sentence fragment that explains why the value of a failed update must not be visible.
 pub(super) fn failed_reason(failed: &Operation) -> String {
     format!("{} failed, so it must have no effect", quote_update(failed))
 }

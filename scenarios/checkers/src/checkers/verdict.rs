@@ -1,4 +1,4 @@
-//! What a checker says, and what it proves it with.
+//! The verdicts of checkers, and the witnesses that prove violations.
 
 use seedbed_sim::{EventId, Instant};
 
@@ -7,53 +7,56 @@ use crate::history::{History, OperationId};
 use super::fingerprint::Fingerprints;
 use super::{Ruling, Terms, Unsupported};
 
-/// What a checker says of a run.
+/// A checker's verdict on a run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Verdict {
-    /// The checker, by its name in the [catalog](super::CATALOG).
+    /// The checker's name in the [catalogue](super::CATALOG).
     pub check: &'static str,
-    /// The terms on which it was asked.
+    /// The parameters with which the check was requested.
     pub terms: Terms,
-    /// What it says.
+    /// The result of the check.
     pub judgement: Judgement,
 }
 
-/// Whether a guarantee held.
+/// The result of checking a guarantee.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Judgement {
-    /// Nothing in the history contradicts it.
+    /// Nothing in the history contradicts the guarantee.
     Holds,
-    /// It fell.
+    /// The guarantee was violated.
     Violated {
-        /// The proof that was found first.
+        /// The first witness found.
         first: Box<Witness>,
-        /// How many proofs there are.
+        /// The number of witnesses found.
         count: u64,
     },
-    /// The run does not show what is needed to judge; the reason, as half a sentence.
+    /// The run lacks the information needed for the check. The string gives the reason as a
+    /// sentence fragment.
     NotJudged(String),
-    /// The judge looked and could not tell: its budget ran out, or the history does not show enough; the reason, as half a
-    /// sentence.
+    /// The check was inconclusive, because its budget ran out or the history does not show enough.
+    /// The string gives the reason as a sentence fragment.
     Undecided(String),
 }
 
 /// The operations that prove a violation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Witness {
-    /// The operations, in the order in which the story tells them; the culprit comes last.
+    /// The operations, in the order in which `story` describes them. The offending operation comes
+    /// last.
     pub operations: Vec<OperationId>,
-    /// The trace events behind them: beginnings and ends.
+    /// The trace events that begin and end the operations.
     pub events: Vec<EventId>,
-    /// When the violation could be seen.
+    /// The time at which the violation became observable.
     pub at: Instant,
-    /// One line: who saw what, and what they should have seen.
+    /// A one-line summary of what a client saw and what it should have seen.
     pub summary: String,
-    /// The story: what happened, a line for each moment, then in one more line why that must not be.
+    /// An account of the violation, with one line per step and a final line that explains why it is
+    /// not allowed.
     pub story: Vec<String>,
 }
 
 impl Verdict {
-    /// `Some(true)` when the guarantee held, `None` when it can't be judged.
+    /// Returns whether the guarantee held, or `None` if that could not be determined.
     pub fn holds(&self) -> Option<bool> {
         match self.judgement {
             Judgement::Holds => Some(true),
@@ -62,7 +65,7 @@ impl Verdict {
         }
     }
 
-    /// The proof that was found first, where the guarantee fell.
+    /// Returns the first witness found, if the guarantee was violated.
     pub fn witness(&self) -> Option<&Witness> {
         match &self.judgement {
             Judgement::Violated { first, .. } => Some(first),
@@ -70,12 +73,14 @@ impl Verdict {
         }
     }
 
-    /// The check and its terms: `bounded-staleness (versions 2)`.
+    /// Returns the check's name together with its parameters, as in
+    /// `bounded-staleness (versions 2)`.
     pub fn label(&self) -> String {
         self.terms.label(self.check)
     }
 
-    /// The verdict that a ruling makes. What the judge does not understand it has not judged.
+    /// Creates a verdict from a checker's `Ruling`. If the checker does not support the history,
+    /// the result is `NotJudged`.
     pub(super) fn new(
         check: &'static str,
         terms: Terms,
@@ -94,7 +99,7 @@ impl Verdict {
 }
 
 impl Witness {
-    /// A witness whose events are those of its operations.
+    /// Creates a witness, taking its trace events from the given operations.
     pub(super) fn new(
         history: &History,
         operations: Vec<OperationId>,

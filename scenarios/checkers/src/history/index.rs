@@ -1,28 +1,30 @@
-//! A hash index from names to numbers, in shared pages, so that a history that holds a million values forks cheaply.
+//! A hash index from names to numbers. It is stored in shared pages, so that a history with a
+//! million values can be forked cheaply.
 //!
-//! It keeps numbers only: what they stand for is looked up where it is kept, through the closures. Nobody can walk it,
-//! so no hash order can leak. Slots are probed in a line. Entries leave only in the reverse of the order in which they
-//! came (a history is cut at its end), so that emptying a slot never breaks a chain that an older entry needs.
+//! The index stores only numbers, and uses closures to look up what they refer to. It cannot be
+//! iterated, so the hash order is not observable. It uses linear probing. Because a history is only
+//! truncated at its end, entries are removed in reverse order of insertion. Emptying a slot
+//! therefore never breaks an older entry's probe chain.
 
 use super::pages::Pages;
 
 const EMPTY: u32 = u32::MAX;
 const SLOTS_MIN: usize = 256;
 
-/// The index. Numbers below `u32::MAX` go in.
+/// A hash index of numbers below `u32::MAX`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Index {
     slots: Pages<u32>,
     used: usize,
 }
 
-/// A fixed hash: the same on every platform and in every run.
+/// Returns a hash that is the same on every platform and in every run.
 pub(crate) fn hash(text: &str, seed: u32) -> u64 {
     xxhash_rust::xxh3::xxh3_64_with_seed(text.as_bytes(), u64::from(seed))
 }
 
 impl Index {
-    /// The number whose name hashes to `hash` and that `is_it`.
+    /// Returns the number whose name hashes to `hash` and for which `is_it` returns true.
     pub(crate) fn find(&self, hash: u64, is_it: impl Fn(u32) -> bool) -> Option<u32> {
         if self.used == 0 {
             return None;
@@ -37,7 +39,8 @@ impl Index {
         }
     }
 
-    /// Adds a number that is larger than all before it. `hash_of` says what a number in the index hashes to.
+    /// Adds a number, which must be larger than all previous numbers. `hash_of` returns the hash of
+    /// a number that is already in the index.
     pub(crate) fn insert(&mut self, hash: u64, number: u32, hash_of: impl Fn(u32) -> u64) {
         if (self.used + 1) * 2 > self.slots.len() {
             self.grow(hash_of);
@@ -46,7 +49,7 @@ impl Index {
         self.used += 1;
     }
 
-    /// Takes out the number that went in last.
+    /// Removes the most recently inserted number.
     pub(crate) fn remove_last(&mut self, hash: u64, number: u32) {
         let mut slot = self.first_slot(hash);
         while self.slot(slot) != number {
@@ -80,7 +83,8 @@ impl Index {
         *self.slots.get(slot).expect("a slot below the count")
     }
 
-    /// The count of slots is a power of two, and fits what wasm32 can count.
+    /// Returns the first slot to probe for `hash`. The number of slots is a power of two that fits
+    /// in a wasm32 `usize`.
     fn first_slot(&self, hash: u64) -> usize {
         (hash & (self.slots.len() as u64 - 1)) as usize
     }
@@ -94,7 +98,8 @@ impl Index {
 mod tests {
     use super::*;
 
-    /// Few hashes, so that chains are long and cross the end of the table.
+    /// Returns a hash from a small set of values, so that probe chains are long and wrap around the
+    /// end of the table.
     fn crowded(number: u32) -> u64 {
         u64::from(number % 7) + 250
     }

@@ -1,4 +1,4 @@
-//! The native format of histories: JSON Lines, one event a line, in order.
+//! The native history format, which is JSON Lines with one event per line, in order.
 //!
 //! ```json
 //! {"process":0,"type":"invoke","f":"write","key":"x","value":"1","time":1500000,"index":0,"session":0,"user":"alice"}
@@ -9,38 +9,40 @@ use serde::Serialize;
 
 use super::{Completion, Function, History, HistoryEvent, Operation, Place, SetMerge, Value};
 
-/// One event, as it stands on its line.
+/// The JSON representation of one event.
 #[derive(Serialize)]
 pub(super) struct Line<'a> {
-    /// The process, from 0.
+    /// The process number, starting at 0.
     process: u32,
-    /// `invoke`, `ok`, `fail` or `info`.
+    /// The event type, which is `invoke`, `ok`, `fail` or `info`.
     r#type: &'static str,
-    /// `read`, `write` or `delete`.
+    /// The function, which is `read`, `write` or `delete`.
     f: &'static str,
     key: &'a str,
-    /// What is written; on the `ok` of a read what it returned; null for an absent key and where there is none.
+    /// The written value or, on a read's `ok` line, the returned value. It is null for an absent
+    /// key or if there is no value.
     value: Option<Value>,
-    /// Virtual nanoseconds.
+    /// The time in virtual nanoseconds.
     time: u64,
-    /// The place in the history, from 0.
+    /// The event's position in the history, starting at 0.
     index: u32,
-    /// The replica that answered.
+    /// The replica that responded.
     #[serde(skip_serializing_if = "Option::is_none")]
     node: Option<&'a str>,
     session: u32,
     user: &'a str,
-    /// Why, on `fail` and `info`.
+    /// The reason for a `fail` or `info`.
     #[serde(skip_serializing_if = "Option::is_none")]
     error: Option<&'a str>,
 }
 
-/// The line before all events.
+/// The header line that precedes all events.
 #[derive(Serialize)]
 struct Header {
     schema: u64,
     events: usize,
-    /// How the store merges sets; omitted if no element is removed, because it then makes no difference.
+    /// The store's merge rule for sets. It is omitted if no element is ever removed, because the
+    /// rule then makes no difference.
     #[serde(skip_serializing_if = "Option::is_none")]
     sets: Option<&'static str>,
 }

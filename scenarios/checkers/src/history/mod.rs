@@ -1,24 +1,26 @@
-//! The history: what clients saw, and nothing else.
+//! The history, which records what clients saw and nothing else.
 //!
-//! An operation begins with an *invoke* and ends with *ok* (it happened), *fail* (it surely did not and never will) or
-//! *info* (nobody knows). What is still open when the run ends, or when its client crashes, is info. Checkers judge by
-//! the history alone.
+//! An operation begins with an *invoke* and ends with *ok* (it happened), *fail* (it definitely did
+//! not happen and never will) or *info* (the outcome is unknown). An operation that is still open
+//! when the run ends or its client crashes counts as info. Checkers use only the history.
 //!
 //! ```text
 //!   place   0        1        2        3        4        5
 //!           invoke a ok a     invoke b invoke c ok c     info b          the order is part of the history:
-//!           │        │        └────────┼────────┼────────┘               checkers go by places, not by time,
-//!           └────────┘ a before b      └────────┘ b and c at once        since two events may share an instant
+//!           │        │        └────────┼────────┼────────┘               checkers use positions, not times,
+//!           └────────┘ a before b      └────────┘ b and c overlap        since two events may share an instant
 //! ```
 //!
-//! A [`History`] grows at its end and is [cut](History::cut) at its end, which is how a session goes back. It lies in
-//! pages that clones share, so that forking one with a million events takes under a millisecond. While it grows it
-//! keeps what every checker would otherwise have to work out for itself, and what follows from the history alone:
+//! A [`History`] is changed only at its end, by appending or by a [cut](History::cut), which is how
+//! a session rewinds. It is stored in pages that clones share, so forking a history of a million
+//! events takes under a millisecond. As it grows, it maintains two facts that follow from the
+//! history alone and that every checker would otherwise have to compute:
 //!
-//! - which write a read *names* ([`Source`]), since no two writes of one key use the same value;
-//! - by which place a write has surely *taken effect* ([`History::effective_by`]).
+//! - the write whose value each read returned ([`Source`]), which is unique because no two writes
+//!   of a key use the same value;
+//! - the position by which each write has definitely *taken effect* ([`History::effective_by`]).
 //!
-//! Histories leave as JSON Lines ([`History::json_lines`]), one event a line.
+//! Histories are exported as JSON Lines ([`History::json_lines`]), with one event per line.
 
 mod index;
 mod json;
@@ -48,11 +50,11 @@ use pages::Pages;
 /// The version of the [native format](History::json_lines).
 pub const SCHEMA: u64 = 1;
 
-/// Where an event stands in the history's order, from 0.
+/// The position of an event in the history, starting at 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct Place(pub u32);
 
-/// A key, by the order of first use, from 0.
+/// The identifier of a key, assigned in order of first use and starting at 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct KeyId(pub u32);
 
@@ -65,18 +67,20 @@ pub enum HistoryEvent {
     Complete(OperationId),
 }
 
-/// What a read's result names.
+/// The origin of the value that a read returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Source {
-    /// The key was absent: never written, or deleted by nobody knows which delete.
+    /// The key was absent, either because it was never written or because an unknown delete removed
+    /// it.
     Absent,
-    /// The write that put the value there; of siblings, the newest.
+    /// The write that produced the value. For siblings, this is the newest write.
     Write(OperationId),
-    /// A value that no operation invoked before had written.
+    /// No previously invoked operation had written the value.
     Nobody,
 }
 
-/// How a store resolves an insertion and a removal of one element of a set, if neither update had seen the other.
+/// The rule by which a store resolves an insertion and a removal of the same set element, if
+/// neither update had seen the other.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum SetMerge {
@@ -87,10 +91,10 @@ pub enum SetMerge {
 }
 
 impl SetMerge {
-    /// Every rule.
+    /// All merge rules.
     pub const ALL: &'static [Self] = &[Self::AddWins, Self::RemoveWins];
 
-    /// Its name in the header of a history.
+    /// Returns the rule's name in the header of a history.
     pub const fn name(self) -> &'static str {
         match self {
             Self::AddWins => "add-wins",
@@ -99,15 +103,15 @@ impl SetMerge {
     }
 }
 
-/// What is kept beside an operation, all of it made from the history.
+/// The metadata stored alongside an operation, all of which is derived from the history.
 #[derive(Clone, Debug)]
 struct Standing {
     key: KeyId,
     invoked: Place,
     completed: Option<Place>,
-    /// Reads that ended ok: what they name.
+    /// For a successful read, the origin of the returned value.
     source: Option<Source>,
-    /// Writes: where a read first returned the value.
+    /// For a write, the position at which a read first returned its value.
     first_read: Option<Place>,
 }
 
@@ -124,7 +128,7 @@ struct Process {
     ended_in_info: bool,
 }
 
-/// All operations of a run so far, and the order of their beginnings and ends.
+/// All operations of a run so far, and the order in which they began and ended.
 #[derive(Clone, Debug, Default)]
 pub struct History {
     events: Pages<HistoryEvent>,
@@ -133,40 +137,42 @@ pub struct History {
     processes: Pages<Process>,
     key_names: Pages<Key>,
     keys: Index,
-    /// From (key, value) to the write.
+    /// An index that maps a key and a value to the operation that wrote that value.
     values: Index,
-    /// Writes of a value that an earlier write of the same key used, in order.
+    /// The writes that repeated the value of an earlier write to the same key, in order.
     repeated: Vec<OperationId>,
-    /// Reads of values that nobody had written, in order of their ends.
+    /// The reads of values that had never been written, in order of completion.
     unexplained: Vec<OperationId>,
-    /// The first operation whose key says too little of what it changes.
+    /// The first operation whose key does not identify what it changes.
     first_beyond_keys: Option<OperationId>,
-    /// Compare-and-sets that failed since their keys held something else.
+    /// The compare-and-sets that failed because the key held a different value.
     mismatches: BTreeSet<OperationId>,
     set_merge: Option<SetMerge>,
 }
 
 impl History {
-    /// A history in which nothing has happened.
+    /// Creates an empty history.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Declares how the store merges concurrent updates of a set. With `None`, the default, updates take effect in real-time order.
+    /// Declares how the store merges concurrent updates of a set. With `None`, the default, updates
+    /// take effect in real-time order.
     #[must_use]
     pub fn with_set_merge(self, set_merge: Option<SetMerge>) -> Self {
         Self { set_merge, ..self }
     }
 
-    /// How the store merges concurrent updates of a set, if it does.
+    /// Returns the rule by which the store merges concurrent updates of a set, if it has one.
     pub fn set_merge(&self) -> Option<SetMerge> {
         self.set_merge
     }
 
-    /// An operation begins.
+    /// Records the start of an operation.
     ///
     /// # Panics
-    /// When the process has an operation open, or its last one ended in info: a workload that does so has a bug.
+    /// Panics if the process has an open operation or its last operation ended in info. Either
+    /// indicates a bug in the workload.
     pub fn invoke(&mut self, invocation: Invocation) -> OperationId {
         let id = OperationId(number(self.operations.len()));
         let process = invocation.process;
@@ -202,10 +208,10 @@ impl History {
         id
     }
 
-    /// An operation ends.
+    /// Records the end of an operation.
     ///
     /// # Panics
-    /// When the operation is not open.
+    /// Panics if the operation is not open.
     pub fn complete(&mut self, id: OperationId, completed: Completed) {
         let operation = self.operation(id);
         assert!(operation.completed.is_none(), "{id:?} has ended before");
@@ -235,26 +241,29 @@ impl History {
         self.events.push(HistoryEvent::Complete(id));
     }
 
-    /// A compare-and-set that failed did so since its key held something else than it expected, and for no other reason.
+    /// Records that a compare-and-set failed only because its key did not hold the expected value.
     ///
     /// # Panics
-    /// When it did not fail.
+    /// Panics if the operation did not fail.
     pub fn note_mismatch(&mut self, id: OperationId) {
         assert!(self.operation(id).is_fail(), "{id:?} did not fail");
         self.mismatches.insert(id);
     }
 
-    /// Whether an operation is known to have failed since its key held something else than it expected.
+    /// Returns whether an operation is known to have failed because its key did not hold the
+    /// expected value.
     pub fn is_mismatch(&self, id: OperationId) -> bool {
         self.mismatches.contains(&id)
     }
 
-    /// Whether any operation is known to have failed so.
+    /// Returns whether any operation is known to have failed because its key did not hold the
+    /// expected value.
     pub fn has_mismatches(&self) -> bool {
         !self.mismatches.is_empty()
     }
 
-    /// What is open ends as info, in order of invocation: the run is over. Returns how many there were.
+    /// Completes all open operations with an unknown outcome (*info*) at the end of the run, in
+    /// order of invocation. Returns the number of operations completed.
     pub fn close(&mut self, at: Instant, by: EventId, reason: &'static str) -> usize {
         let open = self.open_operations();
         for &id in &open {
@@ -272,7 +281,8 @@ impl History {
         open.len()
     }
 
-    /// Forgets all events from number `len` on, as if they had never been. A larger `len` changes nothing.
+    /// Truncates the history to its first `len` events. Does nothing if the history has no more
+    /// than `len` events.
     pub fn cut(&mut self, len: usize) {
         while self.events.len() > len {
             let place = Place(number(self.events.len() - 1));
@@ -284,75 +294,78 @@ impl History {
         }
     }
 
-    /// How many events there are.
+    /// Returns the number of events.
     pub fn len(&self) -> usize {
         self.events.len()
     }
 
-    /// Whether nothing has happened.
+    /// Returns whether the history has no events.
     pub fn is_empty(&self) -> bool {
         self.len() == 0
     }
 
-    /// The event at a place; `None` past the end.
+    /// Returns the event at `place`, or `None` if it is past the end.
     pub fn event(&self, place: Place) -> Option<HistoryEvent> {
         self.events.get(place.0 as usize).copied()
     }
 
-    /// The place that the next event will take.
+    /// Returns the position that the next event will take.
     pub fn end(&self) -> Place {
         Place(number(self.events.len()))
     }
 
-    /// An operation.
+    /// Returns the operation with the given id.
     ///
     /// # Panics
-    /// When there is none with this id.
+    /// Panics if there is no operation with this id.
     pub fn operation(&self, id: OperationId) -> &Operation {
         self.operations.get(id.index()).expect("a known operation")
     }
 
-    /// All operations, in order of invocation.
+    /// Returns all operations, in order of invocation.
     pub fn operations(&self) -> impl DoubleEndedIterator<Item = &Operation> + Clone {
         self.operations.iter()
     }
 
-    /// How many operations there are.
+    /// Returns the number of operations.
     pub fn operation_count(&self) -> usize {
         self.operations.len()
     }
 
-    /// The operations that have not ended, in order of invocation.
+    /// Returns the operations that have not ended, in order of invocation.
     pub fn open_operations(&self) -> Vec<OperationId> {
         let mut open: Vec<OperationId> = self.processes.iter().filter_map(|p| p.open).collect();
         open.sort_unstable();
         open
     }
 
-    /// Whether a process may begin an operation: none is open, and none ended in info.
+    /// Returns whether a process may begin an operation. This is allowed if the process has no open
+    /// operation and no operation that ended with an unknown outcome (*info*).
     pub fn may_invoke(&self, process: ProcessId) -> bool {
         self.processes
             .get(process.0 as usize)
             .is_none_or(|p| p.open.is_none() && !p.ended_in_info)
     }
 
-    /// Where an operation began.
+    /// Returns the position at which an operation began.
     pub fn invoked(&self, id: OperationId) -> Place {
         self.standing(id).invoked
     }
 
-    /// Where an operation ended; `None` while it is open.
+    /// Returns the position at which an operation ended, or `None` if it is still open.
     pub fn completed(&self, id: OperationId) -> Option<Place> {
         self.standing(id).completed
     }
 
-    /// What a read that ended ok names; `None` for everything else.
+    /// Returns the origin of the value that a successful read returned, or `None` for any other
+    /// operation.
     pub fn source(&self, id: OperationId) -> Option<Source> {
         self.standing(id).source
     }
 
-    /// By which place a write or delete has surely taken effect: its acknowledgement or, for writes, the first end of a
-    /// read that returned its value, where that comes earlier. `None` while nobody can know.
+    /// Returns the position by which a write or delete has definitely taken effect, or `None` if
+    /// this is not known yet. This is its acknowledgement or, for a write, the end of the first
+    /// read that returned its value, whichever is earlier.
     pub fn effective_by(&self, id: OperationId) -> Option<Place> {
         let standing = self.standing(id);
         let acknowledged = self.operation(id).is_ok().then_some(standing.completed);
@@ -362,28 +375,29 @@ impl History {
         }
     }
 
-    /// Whether one update surely took its place in the order of updates before another: it had taken effect before the
-    /// other began.
+    /// Returns whether `earlier` definitely precedes `later` in the order of updates, because it
+    /// had taken effect before `later` began.
     pub fn surely_before(&self, earlier: OperationId, later: OperationId) -> bool {
         self.effective_by(earlier)
             .is_some_and(|place| place < self.invoked(later))
     }
 
-    /// How many operations were invoked at or before `at`, in a history whose times do not go backwards.
+    /// Returns the number of operations invoked at or before `at`. The history's times must not
+    /// decrease.
     pub fn count_invoked_by(&self, at: Instant) -> usize {
         self.operations
             .partition_point(|operation| operation.invoked_at <= at)
     }
 
-    /// The key of an operation.
+    /// Returns the key of an operation.
     pub fn key_id(&self, id: OperationId) -> KeyId {
         self.standing(id).key
     }
 
-    /// A key's name.
+    /// Returns a key's name.
     ///
     /// # Panics
-    /// When there is no such key.
+    /// Panics if there is no such key.
     pub fn key_name(&self, key: KeyId) -> &Arc<str> {
         &self
             .key_names
@@ -392,23 +406,23 @@ impl History {
             .name
     }
 
-    /// The first update of a key, whose function shows what kind of object the key names.
+    /// Returns the first update of a key, whose function shows what kind of object the key holds.
     pub(crate) fn first_update(&self, key: KeyId) -> Option<OperationId> {
         self.key_names.get(key.0 as usize)?.first_update
     }
 
-    /// How many keys there are.
+    /// Returns the number of keys.
     pub fn key_count(&self) -> usize {
         self.key_names.len()
     }
 
-    /// The key of this name, where an operation has used it.
+    /// Returns the key with this name, if any operation has used it.
     pub fn find_key(&self, name: &str) -> Option<KeyId> {
         let is_it = |n| **self.key_name(KeyId(n)) == *name;
         self.keys.find(hash(name, 0), is_it).map(KeyId)
     }
 
-    /// The write that put a value under a key, whatever became of it.
+    /// Returns the write of `value` to `key`, regardless of its outcome.
     pub fn find_write(&self, key: KeyId, value: &Value) -> Option<OperationId> {
         let is_it = |n| {
             let id = OperationId(n);
@@ -419,35 +433,41 @@ impl History {
             .map(OperationId)
     }
 
-    /// The first write that repeated a value of an earlier write of its key. With one, reads no longer name their
-    /// writes, and most checkers can't judge.
+    /// Returns the first write that repeated the value of an earlier write to its key. If there is
+    /// one, reads no longer identify their writes, and most checkers cannot reach a verdict.
     pub fn first_repeated_write(&self) -> Option<OperationId> {
         self.repeated.first().copied()
     }
 
-    /// The first operation whose key says too little of what it changes: it executes statements, or lets the store choose a
-    /// key. With one, nobody can say by the history what a key should hold.
+    /// Returns the first operation whose key does not identify what it changes, because it executes
+    /// statements or lets the store choose a key. If there is one, the history does not determine
+    /// what a key should hold.
     pub fn first_beyond_keys(&self) -> Option<OperationId> {
         self.first_beyond_keys
     }
 
-    /// The first read of a value that nobody had written before.
+    /// Returns the first read of a value that had not been written.
     pub fn first_unexplained_read(&self) -> Option<OperationId> {
         self.unexplained.first().copied()
     }
 
-    /// The history as JSON Lines, one event each, in order and without line ends:
-    /// `{"process","type","f","key","value","time","index","node","session","user","error"}`. `type` is invoke, ok,
-    /// fail or info; `f` read, write or delete; a read's `value` stands on its ok and is null for an absent key; `time`
-    /// is in virtual nanoseconds; `index` is the place; `node`, the replica, and `error`, the reason of a fail or info,
-    /// stand where there is one.
-    /// [`json_header`](Self::json_header) may stand before them.
+    /// Returns the history as JSON Lines, with one event per line, in order and without line
+    /// endings. [`json_header`](Self::json_header) may precede them. Each line has the fields
+    /// `{"process","type","f","key","value","time","index","node","session","user","error"}`:
+    /// - `type` is invoke, ok, fail or info.
+    /// - `f` is read, write or delete.
+    /// - A read's `value` appears on its ok line, and is null for an absent key.
+    /// - `time` is in virtual nanoseconds.
+    /// - `index` is the event's position.
+    /// - `node` (the replica) and `error` (the reason for a fail or info) appear only if they
+    ///   apply.
     pub fn json_lines(&self) -> impl Iterator<Item = String> + '_ {
         json::lines(self)
     }
 
-    /// The first line of a file that holds the [`json_lines`](Self::json_lines): the version of the format and how many events
-    /// follow, so that a file that is cut off is found out. `seedbed check` reads such files.
+    /// Returns the header line for a file of [`json_lines`](Self::json_lines). It holds the
+    /// format's version and the number of events, so that a truncated file can be detected.
+    /// `seedbed check` reads such files.
     pub fn json_header(&self) -> String {
         json::header(self)
     }
@@ -459,7 +479,7 @@ impl History {
         if let Some(write) = self.find_write(key, value) {
             return Source::Write(write);
         }
-        // A list of siblings shows several writes, of which the newest counts.
+        // A list of siblings reflects several writes. The newest of them is used as the source.
         let siblings = value.as_list().unwrap_or_default().iter();
         let siblings: Option<Vec<_>> = siblings.map(|it| self.find_write(key, it)).collect();
         let newest = siblings.and_then(|all| all.into_iter().max());
@@ -569,7 +589,7 @@ impl History {
     }
 }
 
-/// Histories are counted in 32 bits, which keeps what is kept for each operation small.
+/// Converts a count to 32 bits. Histories use 32-bit numbers to keep the per-operation data small.
 fn number(count: usize) -> u32 {
     u32::try_from(count)
         .ok()

@@ -1,4 +1,4 @@
-//! Operations: what a client asked, and how it ended.
+//! Operations, which record a client's request and its outcome.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -7,73 +7,80 @@ use seedbed_sim::{EventId, Instant, Span};
 
 use super::Value;
 
-/// One thread of operations: at most one is open at a time. A process whose operation ended in info does not go on;
-/// its client continues as another process. Processes are numbered from 0 without large gaps.
+/// The identifier of a process, which is a sequence of operations with at most one open at a time.
+/// A process stops when an operation ends with an unknown outcome (`info`), and its client
+/// continues as a new process. Processes are numbered from 0 without large gaps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct ProcessId(pub u32);
 
-/// What a session guarantee is promised to: one user on one device, for as long as they are connected. Sessions are
-/// numbered from 0 without large gaps.
+/// The identifier of a session, the unit to which session guarantees apply. A session represents
+/// one user on one device, for as long as the user stays connected. Sessions are numbered from 0
+/// without large gaps.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct SessionId(pub u32);
 
-/// An operation, by the order of invocation, from 0.
+/// The identifier of an operation, assigned in order of invocation and starting at 0.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub struct OperationId(pub u32);
 
 impl OperationId {
-    /// For slices.
+    /// Returns the identifier as a slice index.
     pub const fn index(self) -> usize {
         self.0 as usize
     }
 }
 
-/// What an operation does to its key. Simulated runs read, write and delete; the rest stands in the histories of other
-/// systems, and each [model](crate::checkers) knows some of it.
+/// The action that an operation performs on its key. Simulated runs read, write and delete. The
+/// other functions occur in the histories of other systems, and each [model](crate::checkers)
+/// supports some of them.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Function {
-    /// Reads it; the result is the value, or `None` where the key is absent.
+    /// Reads the key. The result is its value, or `None` if the key is absent.
     Read,
-    /// Sets it. In simulated runs no other write of the run uses the value for this key, so that a read names its
-    /// write.
+    /// Sets the key's value. In simulated runs, no other write uses the same value for this key, so
+    /// a read identifies its write.
     Write(Value),
-    /// Removes it.
+    /// Removes the key.
     Delete,
-    /// Sets it to `new` where it holds `expected` (`None`: where it is absent); fails where it holds anything else.
+    /// Sets the key to `new` if it holds `expected`, and fails otherwise.
     CompareAndSet {
-        /// What it must hold.
+        /// The value that the key must hold, or `None` if it must be absent.
         expected: Option<Value>,
-        /// What it then holds.
+        /// The new value.
         new: Value,
     },
-    /// Appends to the text or list that it holds.
+    /// Appends to the key's text or list.
     Append(Value),
-    /// Adds to the number that it holds.
+    /// Adds the given amount to the key's numeric value.
     Add(i64),
-    /// Puts an element into the set that it holds.
+    /// Inserts an element into the key's set.
     Insert(Value),
-    /// Takes an element out of the set that it holds.
+    /// Removes an element from the key's set.
     Remove(Value),
-    /// Asks whether an element is in the set that it holds; the result is a truth.
+    /// Tests whether an element is in the key's set. The result is a boolean.
     Contains(Value),
-    /// Puts an element at the end of the queue that it holds.
+    /// Adds an element to the end of the key's queue.
     Enqueue(Value),
-    /// Takes the first element from the queue that it holds; the result is the element, or `None` where it is empty.
+    /// Removes the first element of the key's queue. The result is the element, or `None` if the
+    /// queue is empty.
     Dequeue,
-    /// Takes the lock that it is; acknowledged once the client holds it.
+    /// Acquires the lock that the key names. The operation is acknowledged once the client holds
+    /// the lock.
     Acquire,
-    /// Gives the lock back.
+    /// Releases the lock.
     Release,
-    /// Puts the value under a key of its own, which begins with this key and ends with a number that the store chooses; the result is
-    /// that number. No judge of keys can judge it, since the key says too little.
+    /// Stores the value under a new key, which consists of this key followed by a number that the
+    /// store chooses. The result is that number. Per-key checkers cannot check this function,
+    /// because the key does not identify what it changes.
     Create(Value),
-    /// Executes statements about tables; the result is what they selected. The key is the table that they are about, and says
-    /// nothing of what they did: no judge of keys can judge it.
+    /// Executes statements on tables, and returns the selected data. The key names the table but
+    /// says nothing about the statements' effects, so per-key checkers cannot check this function.
     Execute(Value),
 }
 
 impl Function {
-    /// Its name in the native format: `read`, `write`, `delete`, `cas`, and so on.
+    /// Returns the function's name in the native format, such as `read`, `write`, `delete` or
+    /// `cas`.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Read => "read",
@@ -94,7 +101,7 @@ impl Function {
         }
     }
 
-    /// The value that its key holds once it has taken effect, where the function says so: a write or a compare-and-set.
+    /// Returns the value that a write or compare-and-set stores, or `None` for any other function.
     pub const fn written(&self) -> Option<&Value> {
         match self {
             Self::Write(value) | Self::CompareAndSet { new: value, .. } => Some(value),
@@ -102,7 +109,8 @@ impl Function {
         }
     }
 
-    /// What it carries, as the native format shows it: the value to write, the element, `[expected, new]`.
+    /// Returns the function's argument as the native format shows it, such as the value to write,
+    /// the element or `[expected, new]`.
     pub fn argument(&self) -> Option<Value> {
         match self {
             Self::Read | Self::Delete | Self::Dequeue | Self::Acquire | Self::Release => None,
@@ -122,12 +130,13 @@ impl Function {
         }
     }
 
-    /// Whether it may change its key.
+    /// Returns whether the function may change its key.
     pub const fn is_update(&self) -> bool {
         !matches!(self, Self::Read | Self::Contains(_))
     }
 
-    /// Whether it asks for something: its end says what it got, and not once more what it carried.
+    /// Returns whether the function has a result. If it does, its completion shows the result
+    /// instead of repeating the argument.
     pub const fn returns(&self) -> bool {
         matches!(
             self,
@@ -135,28 +144,29 @@ impl Function {
         )
     }
 
-    /// Whether its key says too little of what it changes.
+    /// Returns whether the function's key is insufficient to identify what it changes.
     pub const fn is_beyond_keys(&self) -> bool {
         matches!(self, Self::Execute(_) | Self::Create(_))
     }
 }
 
-/// Why an operation failed, or why nobody knows how it ended.
+/// The reason why an operation failed or has an unknown outcome.
 pub type Reason = Cow<'static, str>;
 
-/// How an operation ended.
+/// The outcome of an operation.
 #[derive(Clone, Debug, PartialEq, Eq, Hash)]
 pub enum Completion {
-    /// It happened. What asks for something carries what it returned; for updates the value is `None`.
+    /// The operation took effect. A function with a result carries the returned value, and an
+    /// update carries `None`.
     Ok(Option<Value>),
-    /// It surely had no effect; the reason.
+    /// The operation definitely had no effect, for the given reason.
     Fail(Reason),
-    /// Nobody knows; the reason.
+    /// The outcome is unknown, for the given reason.
     Info(Reason),
 }
 
 impl Completion {
-    /// `ok`, `fail` or `info`.
+    /// Returns `ok`, `fail` or `info`.
     pub const fn name(&self) -> &'static str {
         match self {
             Self::Ok(_) => "ok",
@@ -166,73 +176,76 @@ impl Completion {
     }
 }
 
-/// The beginning of an operation.
+/// The start of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Invocation {
-    /// The process that invokes it.
+    /// The process that invokes the operation.
     pub process: ProcessId,
-    /// The session it belongs to.
+    /// The session that the operation belongs to.
     pub session: SessionId,
-    /// The user, by name.
+    /// The name of the user.
     pub user: Arc<str>,
-    /// The workload that asks for it, by name.
+    /// The name of the workload that issues the operation.
     pub load: Arc<str>,
-    /// The key.
+    /// The key that the operation accesses.
     pub key: Arc<str>,
-    /// What it does.
+    /// The action to perform.
     pub function: Function,
-    /// When the workload meant it to begin; latency counts from here.
+    /// The time at which the workload intended the operation to begin. Latency is measured from
+    /// this time.
     pub intended_at: Instant,
-    /// When it is invoked.
+    /// The time at which the operation is invoked.
     pub invoked_at: Instant,
     /// The trace event of the invocation.
     pub invoked_by: EventId,
 }
 
-/// One operation, from its invocation to what is known of it.
+/// An operation, with its invocation and, if known, its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Operation {
-    /// Which one.
+    /// The operation's identifier.
     pub id: OperationId,
-    /// The process that invoked it.
+    /// The process that invoked the operation.
     pub process: ProcessId,
-    /// The session it belongs to.
+    /// The session that the operation belongs to.
     pub session: SessionId,
-    /// The user, by name.
+    /// The name of the user.
     pub user: Arc<str>,
-    /// The workload that asked for it, by name.
+    /// The name of the workload that issued the operation.
     pub load: Arc<str>,
-    /// The key.
+    /// The key that the operation accesses.
     pub key: Arc<str>,
-    /// What it does.
+    /// The action that the operation performs.
     pub function: Function,
-    /// When the workload meant it to begin; latency counts from here.
+    /// The time at which the workload intended the operation to begin. Latency is measured from
+    /// this time.
     pub intended_at: Instant,
-    /// When it was invoked.
+    /// The time at which the operation was invoked.
     pub invoked_at: Instant,
     /// The trace event of the invocation.
     pub invoked_by: EventId,
-    /// How it ended, when, and by which trace event; `None` while it is open.
+    /// The operation's outcome, with its time and trace event, or `None` while the operation is
+    /// open.
     pub completed: Option<Completed>,
 }
 
 /// The end of an operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Completed {
-    /// How.
+    /// The operation's outcome.
     pub completion: Completion,
-    /// When.
+    /// The time at which the operation ended.
     pub at: Instant,
-    /// The trace event.
+    /// The trace event of the completion.
     pub by: EventId,
-    /// The name of the replica that answered, where one did.
+    /// The name of the replica that responded, if any.
     pub replica: Option<Arc<str>>,
-    /// The position in the replicated log that the replica named; not for checkers.
+    /// The position in the replicated log that the replica reported. Checkers must not use it.
     pub position: u64,
 }
 
 impl Operation {
-    /// An operation that has begun and not ended.
+    /// Creates an operation that has begun but not ended.
     pub(super) fn begun(id: OperationId, invocation: Invocation) -> Self {
         Self {
             id,
@@ -249,37 +262,37 @@ impl Operation {
         }
     }
 
-    /// Whether it was acknowledged.
+    /// Returns whether the operation was acknowledged.
     pub fn is_ok(&self) -> bool {
         matches!(self.completion(), Some(Completion::Ok(_)))
     }
 
-    /// Whether it surely had no effect.
+    /// Returns whether the operation definitely had no effect.
     pub fn is_fail(&self) -> bool {
         matches!(self.completion(), Some(Completion::Fail(_)))
     }
 
-    /// Whether it changes its key.
+    /// Returns whether the operation may change its key.
     pub fn is_update(&self) -> bool {
         self.function.is_update()
     }
 
-    /// Whether it executes statements.
+    /// Returns whether the operation executes statements.
     pub const fn executes(&self) -> bool {
         matches!(self.function, Function::Execute(_))
     }
 
-    /// How it ended; `None` while it is open.
+    /// Returns the operation's outcome, or `None` while it is open.
     pub fn completion(&self) -> Option<&Completion> {
         self.completed.as_ref().map(|c| &c.completion)
     }
 
-    /// The value that its key holds once it has taken effect, where the function says so.
+    /// Returns the value that a write or compare-and-set stores, or `None` for any other operation.
     pub const fn written(&self) -> Option<&Value> {
         self.function.written()
     }
 
-    /// The value that it returned, where it asked for one and found one.
+    /// Returns the value that the operation returned, if there is one.
     pub fn returned(&self) -> Option<&Value> {
         match self.completion() {
             Some(Completion::Ok(value)) => value.as_ref(),
@@ -287,7 +300,7 @@ impl Operation {
         }
     }
 
-    /// From when it was meant to begin until it ended; `None` while it is open.
+    /// Returns the time from the operation's intended start to its end, or `None` while it is open.
     pub fn latency(&self) -> Option<Span> {
         self.completed
             .as_ref()

@@ -1,11 +1,11 @@
-//! A vector in shared pages: a clone costs one pointer a page, and only pages that are written to afterwards are
-//! copied.
+//! A vector stored in shared pages. Cloning costs one pointer per page, and a page is copied only
+//! when it is modified.
 
 use std::sync::Arc;
 
 const PAGE_LEN: usize = 256;
 
-/// A growing vector that forks cheaply.
+/// A growable vector that is cheap to clone.
 #[derive(Clone, Debug)]
 pub(crate) struct Pages<T> {
     pages: Vec<Arc<Vec<T>>>,
@@ -44,7 +44,7 @@ impl<T: Clone> Pages<T> {
         self.len += 1;
     }
 
-    /// Fills up with `value` until there are `len`.
+    /// Appends copies of `value` until the length is at least `len`.
     pub(crate) fn grow_to(&mut self, len: usize, value: &T) {
         while self.len < len {
             self.push(value.clone());
@@ -61,7 +61,8 @@ impl<T: Clone> Pages<T> {
         value
     }
 
-    /// The index of the first item for which `is_before` is false; the items must be ordered by it.
+    /// Returns the index of the first item for which `is_before` is false. The items must be
+    /// partitioned by `is_before`.
     pub(crate) fn partition_point(&self, is_before: impl Fn(&T) -> bool) -> usize {
         let index = self
             .pages

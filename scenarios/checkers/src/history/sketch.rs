@@ -1,4 +1,5 @@
-//! Hand-made histories for tests. One key unless said otherwise; every event is a millisecond after the one before.
+//! Hand-built histories for tests. By default, all operations use the same key, and events are one
+//! millisecond apart.
 
 use std::sync::Arc;
 
@@ -8,38 +9,39 @@ use super::{
     Completed, Completion, Function, History, Invocation, OperationId, ProcessId, SessionId, Value,
 };
 
-/// A history in the making.
+/// A builder for test histories.
 #[derive(Clone, Debug, Default)]
 pub struct Sketch {
-    /// What has happened so far.
+    /// The history built so far.
     pub history: History,
-    /// So many sessions in a row are one user's; 0: each has a user of its own.
+    /// The number of consecutive sessions that belong to one user. If 0, each session has its own
+    /// user.
     pub devices: u32,
 }
 
-/// A write of a text.
+/// Returns a write of the text `value`.
 pub fn write(value: &str) -> Function {
     Function::Write(value.into())
 }
 
 impl Sketch {
-    /// Without any operation.
+    /// Creates a sketch with no operations.
     pub fn new() -> Self {
         Self::default()
     }
 
-    /// Begins an operation of a session.
+    /// Invokes an operation in the given session.
     pub fn begin(&mut self, session: u32, function: Function) -> OperationId {
         self.begin_at("x", session, function)
     }
 
-    /// Begins one on any key, by a process that does nothing else.
+    /// Invokes an operation on the given key, using a new process.
     pub fn begin_at(&mut self, key: &str, session: u32, function: Function) -> OperationId {
         let process = u32::try_from(self.history.operation_count()).expect("small");
         self.invoke(key, process, session, function)
     }
 
-    /// Begins one of any process.
+    /// Invokes an operation on the given key, using the given process.
     pub fn invoke(
         &mut self,
         key: &str,
@@ -61,8 +63,8 @@ impl Sketch {
         })
     }
 
-    /// A write with times of its own, in milliseconds: when it was meant to begin, when it was sent, when it ended. It was
-    /// acknowledged, or else its client gave up.
+    /// Adds a write with explicit intended, send and completion times, in milliseconds. The write
+    /// is acknowledged if `is_ok` is true, and times out otherwise.
     pub fn timed(&mut self, [intended, sent, ended]: [u64; 3], is_ok: bool) -> OperationId {
         let number = u32::try_from(self.history.operation_count()).expect("small");
         let id = self.history.invoke(Invocation {
@@ -95,42 +97,42 @@ impl Sketch {
         self.complete(id, Completion::Ok(None));
     }
 
-    /// Ends a read.
+    /// Completes a read with the given value.
     pub fn got(&mut self, id: OperationId, value: Option<&str>) {
         self.complete(id, Completion::Ok(value.map(Value::from)));
     }
 
-    /// Ends an operation without an effect.
+    /// Completes an operation as failed, meaning that it had no effect.
     pub fn fail(&mut self, id: OperationId) {
         self.complete(id, Completion::Fail("overloaded".into()));
     }
 
-    /// Ends an operation of which nobody knows whether it had an effect.
+    /// Completes an operation with an unknown outcome.
     pub fn info(&mut self, id: OperationId) {
         self.complete(id, Completion::Info("timed out".into()));
     }
 
-    /// A write or delete from its beginning to its acknowledgement.
+    /// Invokes a write or delete and acknowledges it.
     pub fn does(&mut self, session: u32, function: Function) -> OperationId {
         let id = self.begin(session, function);
         self.ok(id);
         id
     }
 
-    /// A read from its beginning to its end.
+    /// Invokes a read and completes it with the given value.
     pub fn reads(&mut self, session: u32, value: Option<&str>) -> OperationId {
         let id = self.begin(session, Function::Read);
         self.got(id, value);
         id
     }
 
-    /// Ends an operation, by the answer of the replica `f1` if there was one.
+    /// Completes an operation. A successful response is attributed to the replica `f1`.
     pub fn complete(&mut self, id: OperationId, completion: Completion) {
         let replica = matches!(completion, Completion::Ok(_)).then_some("f1");
         self.complete_at(replica, id, completion);
     }
 
-    /// Ends an operation by the answer of a replica.
+    /// Completes an operation with a response from the given replica.
     pub fn complete_at(&mut self, replica: Option<&str>, id: OperationId, completion: Completion) {
         let completed = Completed {
             at: self.now(),
@@ -142,7 +144,7 @@ impl Sketch {
         self.history.complete(id, completed);
     }
 
-    /// The time of the next event.
+    /// Returns the time of the next event.
     pub fn now(&self) -> Instant {
         Instant::from_millis(10 + self.history.len() as u64)
     }

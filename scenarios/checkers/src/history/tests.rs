@@ -3,7 +3,7 @@ use proptest::prelude::*;
 use super::sketch::{Sketch, write};
 use super::*;
 
-/// All that can be asked of a history, for comparing two.
+/// Returns the results of all queries on a history, so that two histories can be compared.
 fn fingerprint(history: &History) -> Vec<String> {
     let mut lines: Vec<String> = history.json_lines().collect();
     for operation in history.operations() {
@@ -32,7 +32,8 @@ fn fingerprint(history: &History) -> Vec<String> {
     lines
 }
 
-/// Grows a history by one event that the numbers choose. Few values, so that many reads find their write.
+/// Adds one event, chosen by the given numbers, to a history. Only a few distinct values are used,
+/// so that many reads have a matching write.
 fn grow(sketch: &mut Sketch, (kind, which, value): (u8, u8, u8)) {
     let value = value % 9;
     let open = sketch.history.open_operations();

@@ -1,4 +1,4 @@
-//! Values: what is written and read, in the shapes that JSON has.
+//! The values that operations read and write, modelled on JSON's types.
 
 use std::fmt;
 use std::sync::Arc;
@@ -7,23 +7,24 @@ use serde::ser::{Serialize, Serializer};
 
 use super::index::hash;
 
-/// What is written and read. Cheap to copy.
+/// A value that an operation reads or writes. Cheap to clone.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
 pub enum Value {
-    /// Nothing, as an element of a list. A read that finds nothing returns no value at all.
+    /// A null element of a list. A read that finds nothing returns no value rather than `Null`.
     Null,
-    /// A truth.
+    /// A boolean.
     Bool(bool),
-    /// A number. JSON's fractions are no values: nobody can say which of two equal ones was read.
+    /// An integer. JSON's fractional numbers are not supported, because it is impossible to tell
+    /// which of two equal fractions was read.
     Int(i64),
-    /// A text. All values of simulated runs are texts.
+    /// A string. All values in simulated runs are strings.
     Text(Arc<str>),
-    /// Several values in order.
+    /// An ordered list of values.
     List(Arc<[Value]>),
 }
 
 impl Value {
-    /// The text, where it is one.
+    /// Returns the string, or `None` if the value is not a string.
     pub fn as_text(&self) -> Option<&str> {
         match self {
             Self::Text(text) => Some(text),
@@ -31,7 +32,7 @@ impl Value {
         }
     }
 
-    /// The number, where it is one.
+    /// Returns the integer, or `None` if the value is not an integer.
     pub fn as_int(&self) -> Option<i64> {
         match self {
             Self::Int(number) => Some(*number),
@@ -39,7 +40,7 @@ impl Value {
         }
     }
 
-    /// The elements, where it is a list.
+    /// Returns the elements, or `None` if the value is not a list.
     pub fn as_list(&self) -> Option<&[Self]> {
         match self {
             Self::List(list) => Some(list),
@@ -47,7 +48,8 @@ impl Value {
         }
     }
 
-    /// A fixed hash: the same on every platform and in every run. Values that are equal have equal hashes.
+    /// Returns a hash that is the same on every platform and in every run. Equal values have equal
+    /// hashes.
     pub(crate) fn fixed_hash(&self, seed: u32) -> u64 {
         match self {
             Self::Null => hash("null", !seed),
@@ -64,7 +66,7 @@ impl Value {
     }
 }
 
-/// A text as it is; everything else as JSON.
+/// Formats a string without quotes, and any other value as JSON.
 impl fmt::Display for Value {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {

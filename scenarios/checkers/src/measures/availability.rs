@@ -1,38 +1,46 @@
-//! For how long nobody was served.
+//! Measures the time during which no client was served.
 //!
 //! ```text
-//!   ok     ├──┤  ├───┤      meant to begin ┄┄┄┄┄┄┄┄┄┄┄├──┤     it had to queue, and was sent only now
+//!   ok     ├──┤  ├───┤      intended start ┄┄┄┄┄┄┄┄┄┄┄├──┤     queued, and sent only now
 //!   fail          ├┤      ├┤ ├┤            ├┤             ├┤
 //!   info              ├──────────────────┤
-//!                     │◄──────── one outage ─────────►│        one failure more, while nothing succeeds after it
-//!                     (a failure while something succeeds is none)
+//!                     │◄──────── one outage ─────────►│        another failure, with no success after it
+//!                     (a failure during a successful operation is not an outage)
 //! ```
 //!
-//! Take away from the time of the run all instants at which an operation was under way that succeeded: from when it was
-//! *sent* until its answer came. How long it had waited for its turn does not count, or the queue that an outage leaves
-//! behind would hide the outage. In each of the stretches that are left, look at the operations that went on in it and got
-//! nothing. If there are any, they make one **outage**: from when the first of them was meant to begin until the last of them
-//! ended, as far as that lies within the stretch.
+//! To find the outages, first exclude all time during which a successful operation was in progress,
+//! from when it was *sent* until its response arrived. Time spent queueing does not count as being
+//! in progress, because the backlog left by an outage would otherwise hide the outage. Then, for
+//! each remaining interval, consider the unserved operations that were in progress during it. If
+//! there are any, they form one **outage**. The outage lasts from the intended start of the first
+//! operation to the end of the last, clipped to the interval.
 //!
-//! Two kinds of operations got nothing:
-//! - those that were refused, and those of which nobody knows, up to when that was clear. An operation that times out makes an
-//!   outage as long as its timeout. What is open when the run ends counts up to there;
-//! - those that **hung**: they were sent, and answered in the end, but took ten times as long as half of their kind, and more
-//!   than 100 ms. While for 100 ms or more nobody at all got an answer, such an operation counts as not served yet. So an
-//!   outage shows whether clients give up and try again, or sit it out; and it agrees with what
-//!   [failovers](crate::failovers) say of the same time, but for the way to the new leader.
+//! Two kinds of operation count as unserved:
+//! - Operations that were refused or have an unknown outcome, up to the time when they completed.
+//!   An operation that times out causes an outage as long as its timeout. An operation that is
+//!   still open at the end of the run counts until then.
+//! - Operations that **hung**. These eventually succeeded, but took more than 100 ms and more than
+//!   ten times the median for their kind. Such an operation counts as unserved whenever no client
+//!   receives a response for 100 ms or more. An outage is therefore visible whether clients give up
+//!   and retry or keep waiting. The result also agrees with what [failovers](crate::failovers)
+//!   report for the same period, apart from the time needed to reach the new leader.
 //!
-//! An operation that waits for a free client adds nothing to that: the client is busy with another one, which is served or not. So
-//! it does not matter here whether an operation that had to queue began late, or never.
+//! An operation that is waiting for a free client does not change the result, because the client is
+//! busy with another operation, and that operation determines whether the client is being served.
+//! It therefore does not matter whether a queued operation started late or never started.
 //!
-//! So an outage is a time in which clients tried and got nothing. That one client fails while others are served is no
-//! outage: such an operation goes on through many short stretches in which nobody else happened to ask, and counts in the
-//! longest of them alone. Neither is a time an outage in which nobody asks, nor one in which everything is merely slow.
+//! In short, an outage is a period in which clients made requests and none was served. A failure at
+//! one client while others are being served is not an outage. The failed operation spans many short
+//! intervals in which no other client happened to make a request, and it counts only in the longest
+//! of them. A period without requests is not an outage either, nor is a period in which everything
+//! is merely slow.
 //!
-//! Reads that succeed hide an outage of writes, and the other way round. So each [`Access`] can also be measured by itself, as if the
-//! history had no other operations. [`all_outages`] adds those that would otherwise stay hidden.
+//! Successful reads can hide a write outage, and successful writes can hide a read outage. Each
+//! [`Access`] can therefore also be measured separately, as if the history contained no other
+//! operations. [`all_outages`] includes the outages that would otherwise be hidden.
 //!
-//! What operators call RTO (recovery time objective) is a bound on the longest outage, as clients see it.
+//! The recovery time objective (RTO) used by operators is a bound on the longest outage that
+//! clients see.
 
 use std::collections::BTreeMap;
 
@@ -41,24 +49,27 @@ use serde::{Deserialize, Serialize};
 
 use crate::history::{History, Operation};
 
-/// An operation hung that took so many times as long as half of its kind…
+/// An operation has hung if it took more than this multiple of the median latency for its kind, and
+/// longer than `SILENCE`.
 const HANGS_FROM: u64 = 10;
-/// … and longer than this, which a person hardly notices. For as long nobody at all must have got an answer.
+/// The minimum latency at which an operation counts as hung. It is also the minimum length of a
+/// period without responses for that period to count as an outage. A person hardly notices a delay
+/// of this length.
 const SILENCE: Span = Span::from_millis(100);
 
-/// For how long nobody was served.
+/// The number and duration of the outages in a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Availability {
-    /// How many outages there were.
+    /// The number of outages.
     pub outages: u64,
-    /// How long they took together, in nanoseconds.
+    /// The total duration of all outages, in nanoseconds.
     pub unavailable_ns: u64,
-    /// How long the longest took, in nanoseconds.
+    /// The duration of the longest outage, in nanoseconds.
     pub longest_outage_ns: u64,
 }
 
-/// Operations whose availability can be measured separately.
+/// A class of operations whose availability can be measured separately.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum Access {
@@ -69,19 +80,19 @@ pub enum Access {
 }
 
 impl Access {
-    /// Whether the operation is one of these.
+    /// Returns whether the operation belongs to this class.
     pub fn includes(self, operation: &Operation) -> bool {
         operation.is_update() == (self == Self::Writes)
     }
 
-    /// The access with this [`noun`](Self::noun).
+    /// Returns the `Access` with the given [`noun`](Self::noun).
     pub fn from_noun(noun: &str) -> Option<Self> {
         [Self::Reads, Self::Writes]
             .into_iter()
             .find(|it| it.noun() == noun)
     }
 
-    /// `read` or `write`.
+    /// Returns `read` or `write`.
     pub const fn noun(self) -> &'static str {
         match self {
             Self::Reads => "read",
@@ -90,46 +101,49 @@ impl Access {
     }
 }
 
-/// A time in which clients tried and got nothing.
+/// A period in which clients made requests and none was served.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Outage {
-    /// When it began.
+    /// The start of the outage.
     pub from: Instant,
-    /// When the last operation that got nothing ended, or somebody was served again.
+    /// The end of the outage, when the last unserved operation ended or a client was served again.
     pub to: Instant,
 }
 
 impl Outage {
-    /// How long it took.
+    /// Returns the duration of the outage.
     pub fn length(&self) -> Span {
         self.to.since(self.from)
     }
 }
 
-/// Measures a history that is closed; what is open counts for nothing. O(n log n).
+/// Measures the availability of a closed history in O(n log n) time. Open operations are ignored.
 pub fn availability(history: &History) -> Availability {
     Availability::of(&outages(history))
 }
 
-/// Like [`availability`], for reads or for writes alone.
+/// Like [`availability`], but considers only reads or only writes.
 pub fn availability_of(history: &History, access: Access) -> Availability {
     Availability::of(&outages_of(history, access))
 }
 
-/// All outages of a history that is closed, in order. O(n log n).
+/// Returns all outages of a closed history in chronological order. Takes O(n log n) time.
 pub fn outages(history: &History) -> Vec<Outage> {
     outages_among(history, None)
 }
 
-/// Like [`outages`], for reads or for writes alone.
+/// Like [`outages`], but considers only reads or only writes.
 pub fn outages_of(history: &History, access: Access) -> Vec<Outage> {
     outages_among(history, Some(access))
 }
 
-/// The [`outages`], and those of reads or of writes alone that they hide, in order. O(n log n).
+/// Returns the [`outages`] together with any hidden outages that affect only reads or only writes,
+/// in chronological order. Takes O(n log n) time.
 ///
-/// An outage of one [`Access`] is *hidden* if an operation fails or times out in it, and it is at least 100 ms longer than every
-/// outage of all operations within it. It replaces those. Writes that are only late, while reads continue, hide nothing.
+/// An outage of one [`Access`] is *hidden* if an operation fails or times out during it, and it is
+/// at least 100 ms longer than every complete outage that it contains. The hidden outage replaces
+/// those complete outages in the result. Writes that are merely late while reads continue do not
+/// count as a hidden outage.
 pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
     let total: Vec<Stretch> = outages(history).into_iter().map(Stretch::from).collect();
     let mut candidates = Vec::new();
@@ -155,7 +169,7 @@ pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
         candidates.extend(hidden.map(|outage| (outage, Some(access))));
     }
     candidates.sort_by_key(|(outage, _)| outage.from);
-    // Of an outage of reads and one of writes that overlap, the longer one stands for both.
+    // If a read outage and a write outage overlap, only the longer one is kept.
     let mut all: Vec<(Outage, Option<Access>)> = Vec::new();
     for (outage, access) in candidates {
         match all.last_mut().filter(|(last, _)| outage.from <= last.to) {
@@ -173,7 +187,8 @@ pub fn all_outages(history: &History) -> Vec<(Outage, Option<Access>)> {
     all
 }
 
-/// Those of the `stretches`, which are apart and in order, that overlap or touch `other`.
+/// Returns the `stretches` that overlap or touch `other`. The `stretches` must be disjoint and
+/// sorted.
 fn overlapping(stretches: &[Stretch], other: Stretch) -> &[Stretch] {
     let first = stretches.partition_point(|it| it.to < other.from);
     let end = stretches.partition_point(|it| it.from <= other.to);
@@ -206,7 +221,7 @@ fn outages_among(history: &History, access: Option<Access>) -> Vec<Outage> {
     measure(&free(&busy(served)), unserved)
 }
 
-/// By function: what takes longer hung.
+/// Returns, for each function, the latency above which an operation counts as hung.
 fn patience(history: &History) -> BTreeMap<&'static str, Span> {
     let mut taken: BTreeMap<&'static str, Vec<Span>> = BTreeMap::new();
     for operation in history.operations().filter(|it| it.is_ok()) {
@@ -223,7 +238,7 @@ fn patience(history: &History) -> BTreeMap<&'static str, Span> {
     taken.into_iter().map(patience).collect()
 }
 
-/// When for long nobody got an answer, in order.
+/// Returns the long intervals in which no client received a response, in order.
 fn silences(mut answers: Vec<Instant>) -> Vec<Stretch> {
     answers.sort_unstable();
     let before = std::iter::once(&Instant::ZERO).chain(&answers);
@@ -232,7 +247,7 @@ fn silences(mut answers: Vec<Instant>) -> Vec<Stretch> {
     gaps.filter(|gap| gap.length() >= SILENCE).collect()
 }
 
-/// A stretch of time, both ends included.
+/// A time interval that includes both endpoints.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 struct Stretch {
     from: Instant,
@@ -250,7 +265,7 @@ impl Stretch {
         self.to.since(self.from)
     }
 
-    /// What both have in common; they touch at least.
+    /// Returns the intersection of two intervals, which must overlap or touch.
     fn within(self, other: Self) -> Self {
         Self {
             from: self.from.max(other.from),
@@ -259,13 +274,14 @@ impl Stretch {
     }
 }
 
-/// The outages in stretches in which nobody was served, by when operations went on that were not.
+/// Returns the outages that lie within the `free` intervals, which are the periods in which no
+/// client was served. `unserved` gives the intervals of the unserved operations.
 fn measure(free: &[Stretch], mut unserved: Vec<Stretch>) -> Vec<Outage> {
     let mut outages: Vec<Option<Outage>> = vec![None; free.len()];
     let mut longest = Longest::default();
     unserved.sort_unstable_by_key(|one| (one.to, one.from));
     for one in unserved {
-        // Of all stretches that it went on in, the first and the last may reach beyond it.
+        // The first and last of the overlapping intervals may extend beyond the operation.
         let first = free.partition_point(|it| it.to < one.from);
         let end = free.partition_point(|it| it.from <= one.to);
         longest.enter(free, one.to);
@@ -273,7 +289,8 @@ fn measure(free: &[Stretch], mut unserved: Vec<Stretch>) -> Vec<Outage> {
         let met = candidates.into_iter().flatten();
         let met = met.filter(|index| (first..end).contains(index));
         let parts = met.map(|index| (index, one.within(free[index])));
-        // What only touches a stretch was not tried in it, unless it took no time at all.
+        // An operation that only touches the edge of an interval does not count as attempted in
+        // that interval, unless the operation took zero time.
         let parts = parts.filter(|(_, part)| part.from < part.to || one.from == one.to);
         if let Some((index, part)) = parts.max_by_key(|(index, part)| (part.length(), *index)) {
             let Stretch { from, to } = part;
@@ -285,16 +302,16 @@ fn measure(free: &[Stretch], mut unserved: Vec<Stretch>) -> Vec<Outage> {
     outages.into_iter().flatten().collect()
 }
 
-/// Which of the stretches that are over is the longest behind any of them.
+/// An index for finding the longest finished interval after any given interval.
 #[derive(Default)]
 struct Longest {
     entered: usize,
-    /// Those that are longer than all after them, in order.
+    /// The indexes of the intervals that are at least as long as every later interval, in order.
     leaders: Vec<usize>,
 }
 
 impl Longest {
-    /// Takes in all stretches that are over by then. Time does not go back.
+    /// Adds all intervals that have ended by the time `by`, which must not decrease between calls.
     fn enter(&mut self, free: &[Stretch], by: Instant) {
         while free.get(self.entered).is_some_and(|it| it.to <= by) {
             let length = free[self.entered].length();
@@ -308,14 +325,14 @@ impl Longest {
         }
     }
 
-    /// The longest behind this one.
+    /// Returns the longest interval after the one at `index`.
     fn behind(&self, index: usize) -> Option<usize> {
         let next = self.leaders.partition_point(|it| *it <= index);
         self.leaders.get(next).copied()
     }
 }
 
-/// The stretches that some others cover together, in order.
+/// Returns the union of the intervals, as a sorted list of disjoint intervals.
 fn busy(mut all: Vec<Stretch>) -> Vec<Stretch> {
     all.sort_unstable();
     let mut busy: Vec<Stretch> = Vec::new();
@@ -328,7 +345,7 @@ fn busy(mut all: Vec<Stretch>) -> Vec<Stretch> {
     busy
 }
 
-/// What stretches that are apart and in order leave free.
+/// Returns the gaps left by the `busy` intervals, which must be disjoint and sorted.
 fn free(busy: &[Stretch]) -> Vec<Stretch> {
     let ends = busy.iter().map(|it| it.to);
     let begins = busy.iter().map(|it| it.from);
@@ -338,7 +355,8 @@ fn free(busy: &[Stretch]) -> Vec<Stretch> {
     free.filter(|it| it.from < it.to).collect()
 }
 
-/// What is left of the `busy` stretches outside of the silences. Both are apart and in order.
+/// Returns the parts of the `busy` intervals that lie outside the `silences`. Both lists must be
+/// disjoint and sorted.
 fn between(silences: &[Stretch], busy: &[Stretch]) -> Vec<Stretch> {
     let mut left = Vec::new();
     for one in busy {
@@ -367,7 +385,8 @@ impl Availability {
         measured
     }
 
-    /// An outage of no time at all (one refusal, and success at once) is none.
+    /// Adds an outage. An outage of zero length (a refusal followed immediately by a success) is
+    /// not counted.
     fn add(&mut self, length: Span) {
         let nanos = length.as_nanos();
         self.outages += u64::from(nanos > 0);
@@ -390,7 +409,7 @@ mod tests {
         list.iter().map(one).collect()
     }
 
-    /// Outages, together, the longest.
+    /// Returns the number of outages, their total duration and the duration of the longest.
     fn measured(served: &[(u64, u64)], failed: &[(u64, u64)]) -> (u64, u64, u64) {
         let mut found = Availability::default();
         let free = free(&busy(stretches(served)));
@@ -416,7 +435,8 @@ mod tests {
     #[test]
     fn who_is_served_ends_an_outage_when_they_begin_and_lets_the_next_begin_when_they_end() {
         let served = [(0, 10), (40, 50)];
-        // The first began while something succeeded, the second ends after the outage was over.
+        // The first failure begins during a successful operation, and the second ends after the
+        // outage is over.
         let failed = [(5, 30), (35, 70), (80, 100)];
         assert_eq!(measured(&served, &failed), (2, 20 + 50, 50));
     }
@@ -429,14 +449,15 @@ mod tests {
 
     #[test]
     fn one_that_outlasts_an_outage_shows_it_all_the_same() {
-        // It was given up long after others were served again, one after the other.
+        // The failed operation is abandoned long after other operations have started to succeed
+        // again, one after another.
         let served = [(0, 10), (400, 410), (420, 430), (440, 450), (460, 600)];
         assert_eq!(measured(&served, &[(5, 455)]), (1, 390, 390));
         let served = [(0, 10), (20, 30), (400, 410), (420, 430), (440, 450)];
         assert_eq!(measured(&served, &[(5, 455)]), (1, 370, 370));
     }
 
-    /// The definition of the longest stretch, without a shortcut.
+    /// Checks the choice of the longest interval against a naive implementation of the definition.
     #[test]
     fn each_counts_in_the_longest_of_its_stretches() {
         let mut stream = seedbed_sim::Stream::named(seedbed_sim::Seed(1), "test");
@@ -461,7 +482,8 @@ mod tests {
         }
     }
 
-    /// A client asks every 5 ms, and gives up after 10 while nobody answers. Its calls queue up, and most are served in the end.
+    /// A client makes a request every 5 ms and gives up after 10 ms without a response. The
+    /// client's requests queue up, and most are eventually served.
     #[test]
     fn a_queue_hides_no_outage() {
         let mut sketch = Sketch::new();
@@ -476,7 +498,8 @@ mod tests {
         assert_eq!((found.outages, found.longest_outage_ns), (1, 100_000_000));
     }
 
-    /// 16 clients ask in turn; from 200 ms on whoever asks hangs, until a new leader answers all at 25 s.
+    /// Sixteen clients take turns making requests. From 200 ms onwards, every request hangs until a
+    /// new leader answers them all at 25 s.
     #[test]
     fn who_sits_out_an_outage_shows_it_as_well() {
         let mut sketch = Sketch::new();
@@ -517,13 +540,14 @@ mod tests {
 
     #[test]
     fn what_is_slow_is_not_down() {
-        // One client writes for half a second each time: that is usual here.
+        // There is only one client, and all its writes take half a second, so this latency is
+        // normal for the run.
         let mut slow = Sketch::new();
         for number in 0..10 {
             slow.timed([number * 500, number * 500, number * 500 + 500], true);
         }
         assert_eq!(availability(&slow.history).outages, 0);
-        // A server falls behind, and goes on answering.
+        // A server falls behind but keeps responding.
         let mut overloaded = Sketch::new();
         for number in 0..1_000 {
             let waits = if number < 600 { 0 } else { (number - 600) * 2 };

@@ -1,45 +1,48 @@
-//! Where replicas differ in the end.
+//! Measures how the replicas differ at the end of a run.
 //!
-//! The [convergence](crate::checkers) check says whether they do, and proves it by one key. How far they have parted is a
-//! question of how many keys, and which: each that any replica holds and that another holds otherwise, or not at all.
+//! The [convergence](crate::checkers) check reports whether the replicas differ, and gives one key
+//! as proof. This measure reports how many keys differ, and which ones. A key differs if one
+//! replica holds a value for it and another holds a different value or none.
 //!
-//! Measured on the contents of replicas that are healed and at rest; else they may yet agree.
+//! Divergence is measured only after the replicas have healed and settled, because until then they
+//! may still converge.
 
 use serde::Serialize;
 
 use crate::checkers::FinalState;
 
-/// So many differing keys are told, the first by name.
+/// The maximum number of differing keys to report. The first keys in name order are chosen.
 const TOLD_MAX: usize = 12;
 
-/// Where replicas differ in the end.
+/// The differences between the replicas at the end of a run.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 pub struct Divergence {
-    /// Keys that not all of them hold alike.
+    /// The number of keys on which the replicas disagree.
     pub keys: u64,
-    /// The first of them.
+    /// The first few keys on which the replicas disagree.
     pub first: Vec<DifferingKey>,
 }
 
-/// A key that replicas do not hold alike.
+/// A key on which the replicas disagree.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct DifferingKey {
-    /// The key; of tables, the table and the row.
+    /// The key. For tables, it consists of the table and the row.
     pub key: String,
-    /// What each replica holds, in their order; null: nothing.
+    /// The value at each replica, in replica order. Null means that the replica has no value.
     pub held: Vec<HeldValue>,
 }
 
-/// What a replica holds.
+/// One replica's value for a key.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct HeldValue {
-    /// The replica.
+    /// The name of the replica.
     pub node: String,
-    /// The value.
+    /// The value, or `None` if the replica does not hold the key.
     pub value: Option<String>,
 }
 
-/// Compares what replicas hold; `None` where they did not settle. O(replicas × keys).
+/// Compares the replicas' final contents, or returns `None` if the replicas did not settle. Takes
+/// O(replicas × keys) time.
 pub fn divergence(state: &FinalState) -> Option<Divergence> {
     if state.unsettled.is_some() || state.replicas.is_empty() {
         return None;

@@ -1,34 +1,38 @@
-//! How many acknowledged updates are gone in the end.
+//! Counts the acknowledged updates that are missing at the end of a run.
 //!
-//! An acknowledged update is *lost* when **every** replica holds something that [surely comes before](History::surely_before)
-//! it: an older value; or nothing, where no delete can have come after it. What was overwritten by something newer that
-//! is there is not lost, and what one replica alone lacks is a matter of convergence, which has a checker of its own.
+//! An acknowledged update is *lost* if **every** replica holds a state that [certainly
+//! precedes](History::surely_before) it. That state is either an older value or, if no delete could
+//! have followed the update, no value at all. An update that was overwritten by a newer, surviving
+//! value is not lost. An update that only one replica lacks is a convergence problem, which has its
+//! own checker.
 //!
-//! Three updates in a row that all vanish in one failover are three losses, where the durability check, which looks at
-//! what replicas hold, has one proof for each replica and key.
+//! If three consecutive updates vanish in one failover, they count as three losses. By contrast,
+//! the durability check examines what the replicas hold, and gives one proof per replica and key.
 //!
-//! A session also counts the [words that typing clients overwrote](super::lost_words), which whole values do not reveal.
+//! The [words that typing clients overwrote](super::lost_words) are counted separately, because a
+//! comparison of whole values does not reveal them.
 //!
-//! Measured on the contents of replicas that are healed and at rest; else there is nothing to measure on. Counters, sets and lists
-//! are not measured either, since their values name no write. The checkers `durability` and `no-lost-update` judge those.
+//! Loss can be measured only after the replicas have healed and settled. Counters, sets and lists
+//! are not measured, because their values do not identify a write. The `durability` and
+//! `no-lost-update` checkers cover those types.
 
 use serde::{Deserialize, Serialize};
 
 use crate::checkers::FinalState;
 use crate::history::{Function, History, KeyId, Place, Value};
 
-/// How many acknowledged updates are gone in the end.
+/// The number of acknowledged updates, and how many of them are missing at the end of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Loss {
-    /// Acknowledged writes and deletes.
+    /// The number of acknowledged writes and deletes.
     pub acknowledged: u64,
-    /// Those of them that no replica reflects.
+    /// The number of acknowledged updates that no replica reflects.
     pub lost: u64,
 }
 
-/// Measures a history that is closed; `None` where replicas did not settle or reads do not name their writes.
-/// O(operations + replicas × keys).
+/// Measures the loss in a closed history. Returns `None` if the replicas did not settle or if reads
+/// do not identify their writes. Takes O(operations + replicas × keys) time.
 pub fn loss(history: &History, state: &FinalState) -> Option<Loss> {
     let unmeasured = state.unsettled.is_some() || state.replicas.is_empty();
     let is_unclear = history
@@ -44,13 +48,14 @@ pub fn loss(history: &History, state: &FinalState) -> Option<Loss> {
         return None;
     }
     let deletes = deletes(history);
-    // Where all replicas hold the same, one tells what is to be told.
+    // If all replicas have the same contents, it is enough to examine one.
     let telling = if state.is_alike() {
         1
     } else {
         state.replicas.len()
     };
-    // By key: from which place on an update must have been invoked to be missing everywhere.
+    // For each key, find the position such that every update invoked after it is missing from all
+    // replicas.
     let keys = (0..history.key_count() as u32).map(KeyId);
     let kept: Vec<Option<Place>> = keys
         .map(|key| {
@@ -61,7 +66,7 @@ pub fn loss(history: &History, state: &FinalState) -> Option<Loss> {
                 Some(value) => written(history, key, value),
                 None => deleted,
             });
-            // The replica that has come furthest decides; `None` comes first.
+            // The most up-to-date replica determines the result. `None` sorts first.
             held.max().flatten()
         })
         .collect();
@@ -75,7 +80,8 @@ pub fn loss(history: &History, state: &FinalState) -> Option<Loss> {
     Some(loss)
 }
 
-/// The latest place at which a delete of each key may have taken effect; `None` where there was none.
+/// Returns, for each key, the latest position at which a delete may have taken effect, or `None` if
+/// there was no delete.
 fn deletes(history: &History) -> Vec<Option<Place>> {
     let mut latest = vec![None; history.key_count()];
     let deletes = history
@@ -89,8 +95,9 @@ fn deletes(history: &History) -> Vec<Option<Place>> {
     latest
 }
 
-/// By which place a value that is held has surely taken effect. Nothing is proven by a value whose write nobody saw
-/// succeed, or that nobody wrote.
+/// Returns the position by which the write of a stored value had certainly taken effect. If the
+/// value was never written, or its write was never seen to succeed, it proves nothing and the end
+/// of the history is returned.
 fn written(history: &History, key: KeyId, value: &Value) -> Option<Place> {
     let write = history.find_write(key, value);
     let effective = write.and_then(|write| history.effective_by(write));
@@ -123,7 +130,7 @@ mod tests {
         }
     }
 
-    /// How many updates are lost where the replicas hold these values.
+    /// Returns the number of lost updates if the replicas hold the given values.
     fn lost(sketch: &Sketch, values: &[Option<&str>]) -> u64 {
         loss(&sketch.history, &holding(values))
             .expect("it can be measured")

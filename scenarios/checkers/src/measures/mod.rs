@@ -1,21 +1,23 @@
-//! Measures: how stale, how long unavailable, how much lost.
+//! Measures of staleness, unavailability and data loss.
 //!
-//! Checkers say *whether* a guarantee held; measures say *how far* a run was from it, for whoever has to choose among
-//! designs that all fall short. They see what checkers see: the history, and for losses the final contents. No replica,
-//! no log, no trace; so the same measures can be taken of other people's systems.
+//! Checkers report *whether* a guarantee held. Measures report *how far* a run was from meeting it,
+//! which helps in choosing among designs that all fall short. Like checkers, measures use only the
+//! history and, for losses, the replicas' final contents. They do not inspect replicas, logs or
+//! traces, so they can also be applied to other systems.
 //!
-//! | measure | of what | unit |
+//! | measure | subject | unit |
 //! |---|---|---|
 //! | [`Staleness`] | every acknowledged read whose write is known | versions; time |
-//! | [`Availability`] | stretches in which operations were tried and nobody was served | time |
-//! | [`Loss`] | acknowledged updates that no replica reflects in the end | updates |
-//! | [`Divergence`] | keys that replicas do not hold alike in the end | keys |
+//! | [`Availability`] | periods in which operations were attempted and none was served | time |
+//! | [`Loss`] | acknowledged updates that no replica reflects at the end | updates |
+//! | [`Divergence`] | keys on which the replicas disagree at the end | keys |
 //! | [`Typing`] | words that clients typed into a text | words |
 //!
-//! Clients do not see in which order updates took their places, so each measure is a **lower bound**, of the same kind
-//! as a checker's proof (see [what the history proves](crate::checkers)): a read was *at least* so stale, *at least* so
-//! many updates are gone. What is not proven does not count. With updates one after the other, as in most scenarios that
-//! measure, the bounds are exact.
+//! Clients cannot see the order in which updates took effect, so each measure is a **lower bound**,
+//! established in the same way as a checker's proof (see [what the history
+//! proves](crate::checkers)). A read was *at least* as stale as reported, and *at least* the
+//! reported number of updates were lost. Anything that cannot be proven is not counted. The bounds
+//! are exact when updates are sequential, as in most scenarios that take measurements.
 
 mod availability;
 mod divergence;
@@ -34,7 +36,7 @@ pub(crate) use staleness::instant_of;
 pub use staleness::{Behind, Staleness, StalenessSpread, each_read, staleness};
 pub use typing::{Typing, lost_words, typing};
 
-/// A number as people read it: `1,234,567`.
+/// Formats a number with thousands separators, as in `1,234,567`.
 pub fn grouped(number: u64) -> String {
     let digits = number.to_string();
     let mut out = String::new();

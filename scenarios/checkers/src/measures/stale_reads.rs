@@ -1,7 +1,9 @@
-//! The latest stale reads of a growing history, for views that can't afford [`each_read`](super::each_read) in every frame.
+//! Tracks the latest stale reads in a growing history, for views that cannot afford to call
+//! [`each_read`](super::each_read) in every frame.
 //!
-//! A read is measured once, when it ends, by the rules of [`staleness`](mod@super::staleness). A read that finds nothing
-//! while a delete is open therefore stays fresh, even if that delete fails later.
+//! Each read is measured once, when it completes, by the rules of
+//! [`staleness`](mod@super::staleness). A read that finds nothing while a delete is in progress
+//! therefore still counts as fresh, even if that delete later fails.
 
 use seedbed_sim::Span;
 
@@ -9,27 +11,27 @@ use super::{Behind, instant_of};
 use crate::history::pages::Pages;
 use crate::history::{Function, History, HistoryEvent, OperationId, Place, Source};
 
-/// Follows a history and keeps its latest stale reads. Cheap to clone.
+/// An observer that keeps the latest stale reads of a growing history. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct StaleReads {
     observed_events: u32,
     keys: Pages<Key>,
     effects: Pages<Effect>,
     latest: Vec<Behind>,
-    /// The history has an operation that neither reads nor writes a whole value.
+    /// Whether the history contains an operation that neither reads nor writes a whole value.
     is_unmeasurable: bool,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Key {
-    /// An index into `effects`.
+    /// The index in `effects` of the key's most recent update that has certainly taken effect.
     last_effect: Option<usize>,
-    /// Deletes that are open or have an unknown outcome.
+    /// The number of deletes that are open or have an unknown outcome.
     pending_deletes: u32,
     deleted_by: Option<Place>,
 }
 
-/// An update that has surely taken effect, linked to the previous one of its key.
+/// An update that has certainly taken effect, linked to the previous update of the same key.
 #[derive(Clone, Debug)]
 struct Effect {
     update: OperationId,
@@ -38,10 +40,10 @@ struct Effect {
 }
 
 impl StaleReads {
-    /// How many reads are kept.
+    /// The maximum number of reads that are kept.
     pub const COUNT_MAX: usize = 4;
 
-    /// Takes in the events that were added since the last call.
+    /// Processes the events that were added since the last call.
     pub fn observe(&mut self, history: &History) {
         self.keys.grow_to(history.key_count(), &Key::default());
         while let Some(event) = history.event(Place(self.observed_events)) {
@@ -59,7 +61,8 @@ impl StaleReads {
         self.is_unmeasurable |= history.first_repeated_write().is_some();
     }
 
-    /// The stale reads that were invoked last, newest first. Empty if reads do not name their writes.
+    /// Returns the most recently invoked stale reads, newest first. The result is empty if reads do
+    /// not identify their writes.
     pub fn latest(&self) -> &[Behind] {
         if self.is_unmeasurable {
             &[]

@@ -1,4 +1,4 @@
-//! How far behind reads were, in versions and in time.
+//! Measures how stale reads were, in versions and in time.
 //!
 //! ```text
 //!   w1 ├───┤ ok      w2 ├───┤ ok      w3 ├───┤ ok
@@ -9,22 +9,25 @@
 //!                                            r ├───┤ = w1
 //! ```
 //!
-//! Let `r` be an acknowledged read that returned what update `w` had left. An update `u` of the same key *passed it by*
-//! when it [surely came after](History::surely_before) `w`, and had surely taken effect before `r` began.
+//! Let `r` be an acknowledged read that returned the result of update `w`. The read *missed* an
+//! update `u` of the same key if `u` [certainly came after](History::surely_before) `w` and had
+//! certainly taken effect before `r` began.
 //!
-//! - **Versions behind**: how many updates passed `r` by. This is k-staleness (Bailis et al., *Probabilistically Bounded
-//!   Staleness for Practical Partial Quorums*, VLDB 2012): a read that is k versions behind is k-atomic for no smaller
-//!   k (counting from 0).
-//! - **Time behind**: how long before the beginning of `r` the first of them had surely taken effect. This is
-//!   t-staleness (t-visibility in the same paper): a store that shows every update after t has no read further behind.
+//! - **Versions behind** is the number of updates that `r` missed. This is k-staleness (Bailis et
+//!   al., *Probabilistically Bounded Staleness for Practical Partial Quorums*, VLDB 2012). A read
+//!   that is k versions behind is not k-atomic for any smaller k (counting from 0).
+//! - **Time behind** is the time from when the first missed update had certainly taken effect to
+//!   the start of `r`. This is t-staleness (t-visibility in the same paper). If a store makes every
+//!   update visible within t, no read is more than t behind.
 //!
-//! A read that nobody passed by is *fresh*: zero versions, no time. It may still be concurrent with a write that it
-//! missed, which is nobody's fault.
+//! A read that missed no update is *fresh*, and its staleness is zero in both versions and time. A
+//! fresh read may still fail to see a concurrent write, which is not an error.
 //!
-//! A read that found nothing names no delete. It is taken to have seen the delete that makes it the freshest: one that
-//! had not failed and was invoked before the read ended; where there is none, the beginning of the run, when nothing
-//! was there. Reads of values that nobody wrote are not measured, and nothing is where a value was written twice, since
-//! reads then do not name their writes.
+//! A read that found nothing does not identify a particular delete. The read is assumed to have
+//! seen whichever delete makes it freshest, among the deletes that did not fail and were invoked
+//! before the read completed. If there is no such delete, the read is assumed to have seen the
+//! empty initial state. Reads of values that were never written are not measured. If any value was
+//! written twice, nothing is measured, because reads then do not identify their writes.
 
 use hdrhistogram::Histogram;
 use seedbed_sim::{Instant, Span};
@@ -36,48 +39,51 @@ use crate::history::{Function, History, HistoryEvent, OperationId, Place, Source
 /// Percentiles are kept to this many significant decimal digits.
 const SIGNIFICANT_DIGITS: u8 = 3;
 
-/// How far behind the reads of a run were.
+/// Staleness statistics for the reads of a run.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct Staleness {
-    /// How many reads were measured.
+    /// The number of reads that were measured.
     pub reads: u64,
-    /// How many of them were at least one version behind.
+    /// The number of reads that were at least one version behind.
     pub stale: u64,
-    /// How many versions they were behind.
+    /// The distribution of the number of versions by which reads were behind.
     pub versions: StalenessSpread,
-    /// How long they had been out of date when they began, in microseconds, rounded up.
+    /// The distribution of the time by which reads were out of date when they began, in
+    /// microseconds, rounded up.
     pub time_us: StalenessSpread,
 }
 
-/// How staleness is spread over all the reads that were measured, fresh ones too.
+/// The distribution of staleness over all measured reads, including fresh ones.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields)]
 pub struct StalenessSpread {
-    /// Half were no further behind.
+    /// The median.
     pub p50: u64,
-    /// Nine in ten.
+    /// The 90th percentile.
     pub p90: u64,
-    /// All but one in a hundred.
+    /// The 99th percentile.
     pub p99: u64,
-    /// The furthest.
+    /// The maximum.
     pub max: u64,
 }
 
-/// How far behind one read was.
+/// The staleness of a single read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Behind {
-    /// The read.
+    /// The read that was measured.
     pub read: OperationId,
-    /// How many updates had passed it by.
+    /// The number of updates that the read missed.
     pub versions: u64,
-    /// How long before its beginning the first of them had surely taken effect.
+    /// The time from when the first missed update had certainly taken effect to the start of the
+    /// read.
     pub time: Span,
-    /// The first of them to take effect; `None` where the read is fresh.
+    /// The missed update that took effect first, or `None` if the read is fresh.
     pub passed_by: Option<OperationId>,
 }
 
-/// Measures all reads of a history; `None` where reads do not name their writes. O(n log n).
+/// Measures all reads in a history, or returns `None` if reads do not identify their writes. Takes
+/// O(n log n) time.
 pub fn staleness(history: &History) -> Option<Staleness> {
     let mut measured = Spread::default();
     each_read(history, &Setting::default(), |behind| {
@@ -86,8 +92,8 @@ pub fn staleness(history: &History) -> Option<Staleness> {
     Some(measured.summary())
 }
 
-/// Measures each read, key by key and in order of invocation; `None`, and nothing measured, where reads do not name their
-/// writes. O(n log n).
+/// Measures each read, key by key and in order of invocation. Returns `None` without measuring
+/// anything if reads do not identify their writes. Takes O(n log n) time.
 pub fn each_read(
     history: &History,
     setting: &Setting,
@@ -110,7 +116,8 @@ pub fn each_read(
                     key.deletes.push(operation.id);
                 }
             }
-            // Neither reads nor writes of a whole value: no read names them.
+            // Other operations neither read nor write a whole value, so a read's result cannot be
+            // traced back to them.
             _ => return None,
         }
     }
@@ -120,7 +127,7 @@ pub fn each_read(
     Some(())
 }
 
-/// An update that surely took effect.
+/// An update that certainly took effect.
 #[derive(Clone, Copy, Debug)]
 struct Update {
     id: OperationId,
@@ -150,14 +157,14 @@ struct Read {
     shows: Shows,
 }
 
-/// What a read returned.
+/// The result of a read.
 #[derive(Clone, Copy, Debug)]
 enum Shows {
-    /// What was there before anything was written.
+    /// The initial value, from before any write.
     Initial,
-    /// Nothing.
+    /// No value.
     Absent,
-    /// What this update had written.
+    /// The value written by the given update.
     Write(OperationId),
 }
 
@@ -182,21 +189,22 @@ impl Read {
     }
 }
 
-/// What happened to one key.
+/// The operations on one key.
 #[derive(Debug, Default)]
 struct Key {
-    /// In order of invocation.
+    /// The updates, in order of invocation.
     updates: Vec<Update>,
-    /// Those that may have taken effect, in order of invocation.
+    /// The deletes that may have taken effect, in order of invocation.
     deletes: Vec<OperationId>,
-    /// In order of invocation.
+    /// The reads, in order of invocation.
     reads: Vec<Read>,
 }
 
 impl Key {
     fn measure(self, history: &History, measured: &mut impl FnMut(Behind)) {
         let deletes = Deletes::new(history, &self.deletes);
-        // The first of the updates from each one on to take effect.
+        // For each index, find the earliest update to take effect among those at or after that
+        // index.
         let mut soonest: Vec<Update> = self.updates.clone();
         for index in (1..soonest.len()).rev() {
             if soonest[index].effective < soonest[index - 1].effective {
@@ -230,13 +238,13 @@ impl Key {
     }
 }
 
-/// Which updates surely came after what a read returned.
+/// The updates that are certainly newer than the value that a read returned.
 enum Seen {
-    /// All of them.
+    /// All updates.
     Beginning,
-    /// Those that were invoked after this place.
+    /// The updates that were invoked after this position.
     Until(Place),
-    /// None.
+    /// No updates.
     Latest,
 }
 
@@ -253,11 +261,13 @@ fn seen_by(history: &History, read: &Read, deletes: &Deletes) -> Seen {
     }
 }
 
-/// Which delete explains best that a key is absent: by how many of them were invoked, the latest effect so far.
+/// An index for finding the delete that best explains why a key is absent. For each prefix of the
+/// list of deletes, it stores the position by which all of them had taken effect.
 #[derive(Debug, Default)]
 struct Deletes {
-    /// Where each was invoked, and the latest place by which one up to it took effect; `None` when one may do so at any
-    /// time.
+    /// For each delete, its invocation position and the position by which it and all earlier
+    /// deletes had taken effect. The latter is `None` if one of those deletes may take effect at
+    /// any time.
     latest: Vec<(Place, Option<Place>)>,
 }
 
@@ -285,7 +295,8 @@ impl Deletes {
     }
 }
 
-/// When something that took effect by a place had done so.
+/// Returns the time that corresponds to `place`, which must be a position by which an operation had
+/// taken effect.
 pub(crate) fn instant_of(history: &History, place: Place) -> Instant {
     let (Some(HistoryEvent::Complete(id)) | Some(HistoryEvent::Invoke(id))) = history.event(place)
     else {
@@ -295,7 +306,7 @@ pub(crate) fn instant_of(history: &History, place: Place) -> Instant {
     completed.expect("effects are seen at ends").at
 }
 
-/// Counts of marked indexes, by prefix: a Fenwick tree.
+/// A Fenwick tree that counts the marked indexes in any prefix.
 struct Tally {
     tree: Vec<u64>,
     count: u64,
@@ -318,7 +329,7 @@ impl Tally {
         }
     }
 
-    /// How many marked indexes are at or after `first`.
+    /// Returns the number of marked indexes at or after `first`.
     fn count_from(&self, first: usize) -> u64 {
         let (mut node, mut before) = (first, 0);
         while node > 0 {
@@ -329,7 +340,8 @@ impl Tally {
     }
 }
 
-/// How one quantity is spread. The histogram rounds up, so the largest is kept beside it.
+/// The distribution of one quantity. The histogram rounds up, so the exact maximum is stored
+/// separately.
 struct Counts {
     histogram: Histogram<u64>,
     max: u64,
@@ -391,7 +403,7 @@ mod tests {
     use super::*;
     use crate::history::sketch::{Sketch, write};
 
-    /// The versions and the time, in microseconds, that the only read of a history was behind.
+    /// Returns the staleness of the only read in a history, in versions and in microseconds.
     fn behind(sketch: &Sketch) -> (u64, u64) {
         let measured = staleness(&sketch.history).expect("reads name their writes");
         assert_eq!(measured.reads, 1);
@@ -399,7 +411,7 @@ mod tests {
         (measured.versions.max, measured.time_us.max)
     }
 
-    /// Each event of a sketch is a millisecond after the one before.
+    /// The events of a sketch are one millisecond apart.
     #[test]
     fn a_read_is_behind_by_the_updates_that_passed_what_it_returned() {
         let mut sketch = Sketch::new();
@@ -407,7 +419,7 @@ mod tests {
         sketch.does(0, write("b"));
         sketch.does(0, write("c"));
         sketch.reads(1, Some("a"));
-        // b was acknowledged by the event at 13 ms, and the read began at 16 ms.
+        // The write of `b` was acknowledged at 13 ms, and the read began at 16 ms.
         assert_eq!(behind(&sketch), (2, 3_000));
     }
 
@@ -447,7 +459,7 @@ mod tests {
         sketch.reads(2, Some("a"));
         let measured = staleness(&sketch.history).expect("reads name their writes");
         assert_eq!((measured.reads, measured.stale), (2, 1));
-        // The first read ended at 14 ms, the second began at 16 ms.
+        // The first read ended at 14 ms, and the second began at 16 ms.
         assert_eq!(measured.time_us.max, 2_000);
     }
 
@@ -472,7 +484,7 @@ mod tests {
         let mut stale = sketch.clone();
         stale.reads(1, None);
         assert_eq!(behind(&stale), (1, 1_000));
-        // One whose outcome nobody knows may come at any time.
+        // A delete with an unknown outcome may take effect at any time.
         let open = sketch.begin(2, Function::Delete);
         sketch.info(open);
         sketch.reads(1, None);
@@ -526,7 +538,7 @@ mod tests {
         );
     }
 
-    /// The definition, word by word, over all pairs.
+    /// Computes staleness directly from the definition, by examining all pairs of operations.
     fn by_definition(history: &History) -> (u64, u64, u64) {
         let (mut stale, mut most, mut longest) = (0, 0, 0);
         for read in history.operations().filter(|o| o.is_ok() && !o.is_update()) {

@@ -1,29 +1,33 @@
-//! How much of what several people typed into one text is there in the end, and where.
+//! Measures a text that several clients typed into, counting how many of their words survive and
+//! whether consecutive words stay together.
 //!
-//! Each word is another one, so it can be found again. A word *counts* if a text with it was acknowledged. It is *kept* if the text has it
-//! once and whole in the end. Somebody who types one word after another means them to stand so: such a pair is *together* if nothing has
-//! come between its words. Merging is judged by both. To keep every word is easy for who puts them anywhere.
+//! Every word is unique, so it can be found in the final text. A word *counts* if a write that
+//! contained it was acknowledged. It is *kept* if the final text contains it exactly once and
+//! intact. Two words that a client typed consecutively are meant to stay adjacent, and such a pair
+//! is *together* if nothing has come between them. A merge strategy is assessed both on the words
+//! kept and on the pairs that stay together, because keeping every word is easy if words may be
+//! placed anywhere.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::checkers::FinalState;
 use crate::history::{Function, History, Operation, Value};
 
-/// What became of typed words.
+/// Statistics on how well typed words survived.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Typing {
-    /// Words that were typed and acknowledged.
+    /// The number of words that were typed and acknowledged.
     pub words: u64,
-    /// Those of them that are there once in the end.
+    /// The number of acknowledged words that occur exactly once in the final text.
     pub kept: u64,
-    /// Pairs of words that one client typed one after the other.
+    /// The number of pairs of words that one client typed consecutively.
     pub pairs: u64,
-    /// Those of them between which nothing has come.
+    /// The number of pairs whose words are still adjacent.
     pub together: u64,
 }
 
-/// Measures the texts of loads that type, which have these names. Returns `None` if there is no such load, if the replicas did not
-/// settle, or if those of a text differ.
+/// Measures the texts written by the typing workloads named in `loads`. Returns `None` if there is
+/// no such workload, if the replicas did not settle, or if the replicas disagree on a text.
 pub fn typing(history: &History, state: &FinalState, loads: &[&str]) -> Option<Typing> {
     let mut typing = Typing::default();
     for word in typed_words(history, state, loads)? {
@@ -35,8 +39,10 @@ pub fn typing(history: &History, state: &FinalState, loads: &[&str]) -> Option<T
     Some(typing)
 }
 
-/// How many acknowledged words are missing in the end; `None` whenever [`typing`] is. Each was an update that a client overwrote
-/// without having seen it. Texts that anything other than these loads updates are not counted, since their words may be gone on purpose.
+/// Returns the number of acknowledged words that are missing at the end, or `None` whenever
+/// [`typing`] returns `None`. Each missing word is an update that a client overwrote without having
+/// seen it. Texts that are also updated from outside these workloads are not counted, because their
+/// words may have been removed deliberately.
 pub fn lost_words(history: &History, state: &FinalState, loads: &[&str]) -> Option<u64> {
     let words = typed_words(history, state, loads)?;
     let updated_otherwise: BTreeSet<&str> = history
@@ -48,16 +54,18 @@ pub fn lost_words(history: &History, state: &FinalState, loads: &[&str]) -> Opti
     Some(words.iter().filter(is_lost).count() as u64)
 }
 
-/// What became of an acknowledged word.
+/// The final state of an acknowledged word.
 struct TypedWord<'a> {
     key: &'a str,
-    /// How often the final text has it.
+    /// The number of times that the word occurs in the final text.
     copies: u64,
-    /// Whether it still follows the word before it; `None` unless the same client typed that one.
+    /// Whether the word still follows its predecessor, or `None` if the predecessor was not typed
+    /// by the same client.
     follows_previous: Option<bool>,
 }
 
-/// The words of a key in the end. Of siblings, the one with the most copies of a word counts.
+/// The words in the final value of a key. If there are siblings, each word is counted in the
+/// sibling that has the most copies of it.
 #[derive(Default)]
 struct FinalText<'a> {
     copies: BTreeMap<&'a str, u64>,
@@ -65,7 +73,7 @@ struct FinalText<'a> {
 }
 
 impl<'a> FinalText<'a> {
-    /// Returns `None` if the replicas of the key differ.
+    /// Collects the final words of `key`, or returns `None` if its replicas disagree.
     fn of(state: &'a FinalState, key: &'a str) -> Option<Self> {
         let mut held = state.replicas_of(key).map(|replica| replica.get(key));
         let value = held.next()?;
@@ -103,7 +111,8 @@ fn typed_words<'a>(
     let mut finals: BTreeMap<&str, FinalText<'_>> = BTreeMap::new();
     // The session that typed each word, and whether the word has been counted.
     let mut authors: BTreeMap<&str, (u32, bool)> = BTreeMap::new();
-    // The last text that each session had acknowledged for each key. All of its words have been dealt with.
+    // The last acknowledged text for each session and key. All of its words have already been
+    // processed.
     let mut acknowledged: BTreeMap<(u32, &str), &str> = BTreeMap::new();
     let mut words = Vec::new();
     for (operation, text) in history.operations().filter_map(|it| typed(it, loads)) {
@@ -137,7 +146,8 @@ fn typed_words<'a>(
     Some(words)
 }
 
-/// The part of `text` that has all of its words that `earlier` lacks, and the word before the first of them.
+/// Returns the part of `text` that contains all the words that are not in `earlier`, plus the word
+/// just before them.
 fn changed_part<'a>(earlier: &str, text: &'a str) -> &'a str {
     let is_same = |(one, other): &(u8, u8)| one == other;
     let prefix = earlier.bytes().zip(text.bytes()).take_while(is_same);
@@ -154,7 +164,8 @@ fn changed_part<'a>(earlier: &str, text: &'a str) -> &'a str {
     &text[start..end.max(start)]
 }
 
-/// The text that an operation of these loads writes.
+/// Returns the operation and the text that it writes, if the operation is a write from one of the
+/// workloads in `loads`.
 fn typed<'a>(operation: &'a Operation, loads: &[&str]) -> Option<(&'a Operation, &'a str)> {
     let Function::Write(text) = &operation.function else {
         return None;

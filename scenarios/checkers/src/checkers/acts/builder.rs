@@ -1,4 +1,5 @@
-//! Puts acts into chains.
+//! The assignment of reads and writes to chains, which are totally ordered sequences within a
+//! session.
 
 use std::collections::BTreeMap;
 
@@ -7,21 +8,21 @@ use crate::history::{History, Operation, OperationId};
 use super::gather::Candidate;
 use super::{Act, ActId, Acts, ChainWrites, Role, Source};
 
-/// Puts acts into chains.
+/// A builder that assigns each `Act` to a chain.
 pub(super) struct Builder<'a> {
     history: &'a History,
     acts: Acts,
-    /// The write of each operation.
+    /// The `Act` that represents each operation's write, if it has one.
     writes: Vec<Option<ActId>>,
-    /// What reads name, until all writes are known.
+    /// The operation that each read observed, kept until all writes are known.
     named: Vec<(ActId, OperationId)>,
-    /// What reads of appends found, until all appends are known.
+    /// The appends that each read of a list observed, kept until all appends are known.
     lists: Vec<&'a [OperationId]>,
     /// The chains of each session.
     sessions: BTreeMap<u32, Vec<Chain>>,
 }
 
-/// Acts of a session that come one after the other.
+/// A totally ordered sequence of operations from one session.
 struct Chain {
     number: usize,
     acts: Vec<ActId>,
@@ -83,7 +84,7 @@ impl<'a> Builder<'a> {
         let session = operation.session.0;
         let (after, goes_on) = self.predecessors(operation);
         let chains = self.sessions.entry(session).or_default();
-        // What has an unknown outcome comes before nothing, so that no chain goes on from it.
+        // An operation with an unknown outcome precedes nothing, so no chain can continue after it.
         let (chain, number) = match goes_on {
             Some(index) if operation.is_ok() => {
                 chains[index].acts.push(act);
@@ -112,7 +113,8 @@ impl<'a> Builder<'a> {
         act
     }
 
-    /// The last acts that come before an operation, one for each chain of its session, and a chain that may go on with it.
+    /// Returns an operation's last predecessor in each of its session's chains. Also returns a
+    /// chain that the operation can extend, if there is one.
     fn predecessors(&self, operation: &Operation) -> (Vec<ActId>, Option<usize>) {
         let chains = self.sessions.get(&operation.session.0);
         let chains = chains.map_or(&[][..], Vec::as_slice);

@@ -1,11 +1,12 @@
-//! Vector clocks over acts: how much of each chain an act has behind it.
+//! Vector clocks that record how much of each chain precedes an operation.
 //!
-//! A clock counts, for each chain, how many of its first acts come before an act (itself included), by whatever relation
-//! it was grown over. That is as good as the transitive closure, in a table of acts × chains instead of acts × acts.
+//! For each chain, an operation's clock counts how many of the chain's operations precede or equal
+//! it, under the relation from which the clock was built. This is equivalent to the transitive
+//! closure, but needs a table of operations × chains instead of operations × operations.
 
 use super::{ActId, Acts};
 
-/// A clock for each act.
+/// A vector clock for each `Act`.
 #[derive(Clone, Debug)]
 pub(crate) struct Clocks {
     counts: Vec<u32>,
@@ -13,7 +14,8 @@ pub(crate) struct Clocks {
 }
 
 impl Clocks {
-    /// The clocks of acts that know of themselves alone; the reason where they would not fit into so many bytes.
+    /// Creates clocks in which each operation is preceded only by itself. Returns an explanation if
+    /// the clocks would need more than `bytes` bytes.
     pub(crate) fn new(acts: &Acts, bytes: u64) -> Result<Self, String> {
         let cells = acts.all.len() as u64 * acts.chain_count as u64;
         if cells * 4 > bytes {
@@ -34,7 +36,7 @@ impl Clocks {
         Ok(clocks)
     }
 
-    /// The clocks of acts that know of nothing, of the same size.
+    /// Returns clocks of the same size with all counts set to zero.
     pub(crate) fn forgetting(&self) -> Self {
         Self {
             counts: vec![0; self.counts.len()],
@@ -42,18 +44,18 @@ impl Clocks {
         }
     }
 
-    /// How many acts of each chain an act has behind it.
+    /// Returns an operation's clock, which holds the number of preceding operations in each chain.
     pub(crate) fn of(&self, act: ActId) -> &[u32] {
         &self.counts[act * self.width..][..self.width]
     }
 
-    /// Whether one act comes before another, or is the same.
+    /// Returns whether `earlier` precedes or equals `later`.
     pub(crate) fn has_behind(&self, acts: &Acts, later: ActId, earlier: ActId) -> bool {
         let earlier = &acts.all[earlier];
         self.of(later)[earlier.chain] >= earlier.number
     }
 
-    /// What other clocks have behind one act is behind another, too.
+    /// Merges the clock that `other` holds for `earlier` into this table's clock for `later`.
     pub(crate) fn join_from(&mut self, later: ActId, other: &Self, earlier: ActId) {
         let clock = &mut self.counts[later * self.width..][..self.width];
         for (to, from) in clock.iter_mut().zip(other.of(earlier)) {
@@ -61,14 +63,15 @@ impl Clocks {
         }
     }
 
-    /// An act itself is behind another.
+    /// Records that `earlier` precedes `later`, without merging their clocks.
     pub(crate) fn see(&mut self, acts: &Acts, later: ActId, earlier: ActId) {
         let act = &acts.all[earlier];
         let count = &mut self.counts[later * self.width + act.chain];
         *count = (*count).max(act.number);
     }
 
-    /// What is behind one act is behind another, too. Whether that was news.
+    /// Merges the clock of `earlier` into the clock of `later`, and returns whether anything
+    /// changed.
     pub(crate) fn join(&mut self, later: ActId, earlier: ActId) -> bool {
         if later == earlier {
             return false;

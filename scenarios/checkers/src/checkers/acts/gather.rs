@@ -1,4 +1,5 @@
-//! What reads name, and the choices where that is not certain.
+//! The matching of reads to the writes that they observed, including the choices for ambiguous
+//! reads.
 
 use std::collections::BTreeMap;
 
@@ -13,41 +14,44 @@ use super::builder::Builder;
 use super::initial::InitialValues;
 use super::lists::{Appends, Found};
 
-/// What a read may name, before anybody chose.
+/// A possible source of a read's value.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Candidate {
     Initial,
     Update(OperationId),
 }
 
-/// A history as the judge reads it, before anybody chose what ambiguous reads name.
+/// A history prepared for checking, before sources have been chosen for its ambiguous reads.
 struct Gathered<'a> {
     question: &'a Question<'a>,
-    /// For each operation that reads: what it may name. Empty: nobody wrote it.
+    /// The possible sources of each reading operation. An empty list means that the value was never
+    /// written.
     candidates: BTreeMap<OperationId, Vec<Candidate>>,
-    /// Those with several candidates.
+    /// The operations that have several candidates.
     ambiguous: Vec<OperationId>,
-    /// What reads of appends found.
+    /// The appends that each read of a list observed.
     lists: BTreeMap<OperationId, Vec<OperationId>>,
     initial: InitialValues<'a>,
 }
 
-/// What keys may be.
+/// The kinds of object that a checker supports.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Objects {
-    /// Registers alone.
+    /// Only registers.
     Registers,
-    /// Registers, and texts and lists that are appended to.
+    /// Registers, as well as texts and lists that are appended to.
     RegistersAndLists,
 }
 
-/// What a judge of acts says: the proofs it found, or why it can't tell, and the states it looked at.
+/// The result of checking `Acts`. It holds either the witnesses found or the reason why the check
+/// was inconclusive, together with the number of states examined.
 pub(crate) type Judged = (Result<Vec<Witness>, String>, u64);
 
-/// Rules by a judge of acts, whatever ambiguous reads name.
+/// Runs a checker on the history's `Acts`, and returns a ruling that accounts for every possible
+/// source of the ambiguous reads.
 ///
 /// # Errors
-/// When an operation has a function that registers do not know.
+/// Returns an error if the history has an operation that registers do not support.
 pub(crate) fn settle(
     question: &Question<'_>,
     objects: Objects,
@@ -99,7 +103,8 @@ pub(crate) fn settle(
     ))
 }
 
-/// The proof that no choice helps is made of the proofs against each.
+/// Combines the witnesses that rule out each choice of sources into a single witness, which shows
+/// that no choice is legal.
 fn all_choices(history: &History, ambiguous: &[OperationId], proofs: &[Witness]) -> Witness {
     let last = proofs.last().expect("every choice was refuted");
     let mut operations: Vec<OperationId> = proofs
@@ -161,10 +166,10 @@ fn gather<'a>(question: &'a Question<'a>, objects: Objects) -> Result<Gathered<'
     Ok(gathered)
 }
 
-/// Who may have left which value behind.
+/// An index of the updates that may have produced each value.
 pub(super) struct Updates<'a> {
     history: &'a History,
-    /// All writers of each value, where values repeat.
+    /// All writes of each value, if any value is written more than once.
     by_value: Option<BTreeMap<(KeyId, &'a Value), Vec<OperationId>>>,
     deletes: BTreeMap<KeyId, Vec<OperationId>>,
 }
@@ -207,7 +212,7 @@ impl<'a> Updates<'a> {
     }
 }
 
-/// Whether a value is what is there before anybody appends.
+/// Returns whether a value is an empty text or list, which is the state before any append.
 fn is_empty(value: &Value) -> bool {
     match value {
         Value::Text(text) => text.is_empty(),
@@ -236,7 +241,8 @@ impl Gathered<'_> {
         self.candidates.insert(operation.id, candidates);
     }
 
-    /// Notes what a read of appends found. Whether it is one.
+    /// Records the appends that a read observed, and returns whether the read's key is one that
+    /// clients append to.
     fn read_list(
         &mut self,
         appends: &Appends<'_>,
@@ -286,7 +292,8 @@ impl Gathered<'_> {
         )
     }
 
-    /// The likely choices, then all of them, each as what the ambiguous reads name.
+    /// Returns the likely assignments of sources to the ambiguous reads, followed by all possible
+    /// assignments.
     fn choices(&self) -> impl Iterator<Item = BTreeMap<OperationId, Candidate>> + '_ {
         let likely = [Likely::Latest, Likely::Own].map(|likely| {
             let chosen = self.ambiguous.iter();
@@ -342,7 +349,8 @@ impl Gathered<'_> {
         *found.unwrap_or(&candidates[0])
     }
 
-    /// The acts, where the ambiguous reads name what was chosen, or nothing.
+    /// Builds the `Acts`, taking the source of each ambiguous read from `choice`. A read that is
+    /// not in `choice` gets no source.
     fn acts(&self, choice: &BTreeMap<OperationId, Candidate>) -> Acts {
         let history = self.question.history;
         let named = |id: &OperationId| match &self.candidates[id][..] {
@@ -381,7 +389,8 @@ impl Gathered<'_> {
         builder.finish()
     }
 
-    /// A compare-and-set with an unknown outcome that took effect read something, too.
+    /// Marks an update as read if it is the source of a compare-and-set that has an unknown outcome
+    /// but took effect. Such a compare-and-set also reads a value.
     fn follow_unknown(
         &self,
         is_read: &mut [bool],
@@ -407,8 +416,8 @@ impl Gathered<'_> {
 
 #[derive(Clone, Copy)]
 enum Likely {
-    /// The update that was invoked last before the read ended.
+    /// The last update invoked before the read ended.
     Latest,
-    /// The reader's own last one.
+    /// The last update by the reader's own session.
     Own,
 }

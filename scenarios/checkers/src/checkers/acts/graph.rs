@@ -1,4 +1,4 @@
-//! Cycles among acts.
+//! The precedence graph of operations, and the search for cycles in it.
 
 use std::collections::{BTreeSet, VecDeque};
 
@@ -7,29 +7,32 @@ use petgraph::graph::{DiGraph, NodeIndex};
 
 use super::{ActId, Acts};
 
-/// Why one act comes before another.
+/// The reason why one operation precedes another.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Why {
-    /// Session order.
+    /// The operations are in session order.
     Session,
-    /// The later one read the earlier one's value.
+    /// The later operation read the value that the earlier one wrote.
     Read,
-    /// They write one key, and a read that knew of the earlier one found the later one's value.
+    /// Both operations write the same key, and the given read knew of the earlier write but
+    /// returned the later write's value.
     Known(ActId),
-    /// The later one stands for the earlier one among others: a knot.
+    /// The edge leads to an auxiliary node (a *knot*) that represents a group of operations,
+    /// including the earlier one.
     Knot,
 }
 
-/// One step of a cycle: an act, and why it comes before the next one.
+/// One step of a cycle, consisting of an operation and the reason why it precedes the next.
 pub(crate) type Step = (ActId, Why);
 
-/// Acts, and which of them come before which.
+/// A directed graph of the precedence relation between operations.
 pub(crate) struct Graph {
     graph: DiGraph<(), Why>,
 }
 
 impl Graph {
-    /// Acts in session order, and after what they read where `with_reads` says so.
+    /// Creates a graph with edges for session order. Each read for which `with_reads` returns
+    /// `true` also gets an edge from the write that it observed.
     pub(crate) fn new(acts: &Acts, with_reads: impl Fn(ActId) -> bool) -> Self {
         let mut graph = DiGraph::with_capacity(acts.all.len(), acts.all.len() * 2);
         for _ in &acts.all {
@@ -46,17 +49,17 @@ impl Graph {
         Self { graph }
     }
 
-    /// Adds that one act comes before another.
+    /// Adds an edge from `earlier` to `later`.
     pub(crate) fn add(&mut self, earlier: ActId, later: ActId, why: Why) {
         self.graph.add_edge(node(earlier), node(later), why);
     }
 
-    /// A knot: it stands for all that comes before it.
+    /// Adds a knot, which is an auxiliary node that represents all of its predecessors.
     pub(crate) fn knot(&mut self) -> ActId {
         self.graph.add_node(()).index()
     }
 
-    /// The acts in an order that fits, or a short cycle.
+    /// Returns the operations in topological order, or a short cycle if there is no such order.
     pub(crate) fn order(&self) -> Result<Vec<ActId>, Vec<Step>> {
         match petgraph::algo::toposort(&self.graph, None) {
             Ok(order) => Ok(order.into_iter().map(NodeIndex::index).collect()),
@@ -64,7 +67,7 @@ impl Graph {
         }
     }
 
-    /// A shortest cycle through an act that lies on one.
+    /// Returns a shortest cycle through `act`, which must lie on a cycle.
     fn cycle_through(&self, act: ActId) -> Vec<Step> {
         let first = self.graph.edges(node(act)).find(|edge| {
             use petgraph::visit::EdgeRef;
@@ -76,10 +79,11 @@ impl Graph {
         self.path(act, act).expect("the act lies on a cycle")
     }
 
-    /// The steps of a shortest way from one act to another; the last step leads there.
+    /// Returns the steps of a shortest path from `from` to `to`. The last step is the one that
+    /// leads to `to`.
     pub(crate) fn path(&self, from: ActId, to: ActId) -> Option<Vec<Step>> {
         use petgraph::visit::EdgeRef;
-        // Backwards, so that each act knows its next step.
+        // Search backwards, so that each node records its next step.
         let mut next: Vec<Option<(ActId, Why)>> = vec![None; self.graph.node_count()];
         let mut queue = VecDeque::from([to]);
         'search: while let Some(act) = queue.pop_front() {
@@ -107,9 +111,10 @@ impl Graph {
     }
 }
 
-/// A way with what only passes through a session left out.
+/// Shortens a path by omitting the intermediate operations within a session.
 pub(crate) fn shortened(steps: &[Step]) -> Vec<Step> {
-    // From a knot the way goes on for the reason for which it left the knot.
+    // Replace the steps through an auxiliary node with a single step, which takes its reason from
+    // the edge that leaves that node.
     let mut untied: Vec<Step> = Vec::new();
     let begin = (0..steps.len()).find(|&index| {
         let before = (index + steps.len() - 1) % steps.len();
@@ -140,7 +145,7 @@ pub(crate) fn shortened(steps: &[Step]) -> Vec<Step> {
     short
 }
 
-/// The acts on a cycle and the reads behind its steps.
+/// Returns the operations on a cycle, together with the reads that justify its steps.
 pub(crate) fn acts_on(steps: &[Step]) -> BTreeSet<ActId> {
     let reads = steps.iter().filter_map(|(_, why)| match why {
         Why::Known(read) => Some(*read),

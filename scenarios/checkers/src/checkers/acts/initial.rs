@@ -1,9 +1,11 @@
-//! What keys held at first, where nobody knows: what the first read found that can't have found anything else.
+//! The inference of unknown initial values from the first reads that cannot be explained by any
+//! write.
 //!
-//! Judges of acts go by what reads name, so that each key needs one initial value before they begin. It is the value of the
-//! first read that found what nobody ever writes; else of the first that found what nobody had begun to write by its end.
-//! Where there is no such read, every read names an update. (The judges that search for an order leave it open
-//! what a key held, and so explain a little more.)
+//! Checkers that use `Acts` depend on the source of each read, so every key needs a single initial
+//! value before they start. The initial value is taken from the first read that returned a value
+//! that is never written. Failing that, it is taken from the first read that ended before any write
+//! of its value began. If there is no such read, every read observed an update. The checkers that
+//! search for an order leave the initial value open, and so accept slightly more histories.
 
 use std::collections::BTreeMap;
 
@@ -12,11 +14,11 @@ use crate::history::{Function, History, KeyId, Operation, Value};
 
 use super::gather::Updates;
 
-/// What keys held at first.
+/// The initial values of the keys.
 pub(super) enum InitialValues<'a> {
-    /// All the same.
+    /// All keys have the same given value.
     Given(Option<&'a Value>),
-    /// For each key what was found out.
+    /// The value inferred for each key.
     Found(BTreeMap<KeyId, Option<&'a Value>>),
 }
 
@@ -44,7 +46,7 @@ impl<'a> InitialValues<'a> {
         Self::Found(found.collect())
     }
 
-    /// Whether a key held this; `None` where nothing is known of it.
+    /// Returns a key's initial value, or `None` if it is unknown.
     pub(super) fn get(&self, key: KeyId) -> Option<Option<&'a Value>> {
         match self {
             Self::Given(value) => Some(*value),
@@ -53,14 +55,15 @@ impl<'a> InitialValues<'a> {
     }
 }
 
-/// Why a read must have found what was there at first, the better reason first; and where it ended.
+/// The evidence that a read observed the initial value, with the position at which the read ended.
+/// The stronger evidence sorts first.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Standing {
     NeverWritten(crate::history::Place),
     NotYetWritten(crate::history::Place),
 }
 
-/// What an acknowledged operation found.
+/// Returns the value that an acknowledged operation observed.
 fn sight(operation: &Operation) -> Option<Option<&Value>> {
     match &operation.function {
         Function::Read if operation.is_ok() => Some(operation.returned()),

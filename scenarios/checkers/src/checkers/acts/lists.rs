@@ -1,28 +1,31 @@
-//! What reads of appended texts and lists found: which appends, in which order.
+//! The analysis of reads of appended texts and lists, which determines the appends that each read
+//! observed and their order.
 //!
-//! Such a read says more than that of a register: all appends that were visible, and their order. Elements of a key must
-//! be unique, and where they run together in one text it must be clear where each ends.
+//! Such a read reveals more than a read of a register, because it shows all visible appends and
+//! their order. The elements of a key must be unique. If they are concatenated in a text, the
+//! boundaries between them must be unambiguous.
 
 use std::collections::BTreeMap;
 
 use crate::checkers::story::{abbreviate, object, shorten};
 use crate::history::{Function, History, KeyId, OperationId, Value};
 
-/// What a read found.
+/// The appends that a read observed.
 pub(super) enum Found {
-    /// These appends, in this order.
+    /// The read observed these appends, in this order.
     Elements(Vec<OperationId>),
-    /// Something that nobody appended, or something twice.
+    /// The read observed an element that was never appended, or the same element twice.
     Nobody,
-    /// It can't be told; the reason.
+    /// The appends cannot be determined, for the given reason.
     Unclear(String),
 }
 
-/// The appends that may have happened, by key and element.
+/// The appends that may have taken effect, by key and element.
 #[derive(Default)]
 pub(super) struct Appends<'a> {
     by_key: BTreeMap<KeyId, BTreeMap<&'a Value, OperationId>>,
-    /// The first that nobody can tell from another one, or from a write.
+    /// A description of the first append that cannot be distinguished from another append or from a
+    /// write.
     unclear: Option<String>,
 }
 
@@ -67,12 +70,13 @@ impl<'a> Appends<'a> {
         }
     }
 
-    /// Why reads can't be told apart, where that is so.
+    /// Returns the reason why reads are ambiguous, if they are.
     pub(super) fn unclear(&self) -> Option<&str> {
         self.unclear.as_deref()
     }
 
-    /// What a read of a key that is appended to found; `None` for other keys.
+    /// Returns the appends that a read of `key` observed, or `None` if the key is never appended
+    /// to.
     pub(super) fn find(&self, key: KeyId, value: Option<&Value>) -> Option<Found> {
         let elements = self.by_key.get(&key)?;
         Some(match value {
@@ -100,7 +104,7 @@ fn in_text(elements: &BTreeMap<&Value, OperationId>, text: &str) -> Found {
     let mut found = Vec::new();
     let mut rest = text;
     while !rest.is_empty() {
-        // The elements that the rest begins with stand at or before it in their order.
+        // Any element that is a prefix of the remaining text sorts at or before that text.
         let end = texts.partition_point(|(element, _)| *element <= rest);
         let first = rest.chars().next().map_or(0, char::len_utf8);
         let begin = texts.partition_point(|(element, _)| *element < &rest[..first]);
@@ -122,7 +126,7 @@ fn in_text(elements: &BTreeMap<&Value, OperationId>, text: &str) -> Found {
     once(found)
 }
 
-/// What is appended once is found once.
+/// Checks that no append was observed twice, since each was made only once.
 fn once(found: Vec<OperationId>) -> Found {
     let mut sorted = found.clone();
     sorted.sort_unstable();

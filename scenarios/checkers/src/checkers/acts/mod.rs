@@ -1,20 +1,23 @@
-//! What an offline judge of registers goes by: the reads and writes of a history that took effect, the order of each
-//! session, and the write that each read names.
+//! The input to the offline register checkers. It consists of the reads and writes that took
+//! effect, the order of each session, and the write that each read observed.
 //!
-//! An *act* is a read that returned, or a write (or delete) that took effect: it was acknowledged, or a read returned its
-//! value. A compare-and-set that took effect is two acts, one right after the other: the read of what it expected and
-//! the write of what it put there. What failed never happened. What has no known outcome and was read by nobody is left
-//! out: it may never have happened, and leaving it out can only help.
+//! An *act* is a read that returned, or a write or delete that took effect, meaning that it was
+//! acknowledged or that a read returned its value. A compare-and-set that took effect is two
+//! consecutive acts, a read of the expected value and a write of the new one. Failed operations
+//! never happened. An operation with an unknown outcome is omitted if no read observed it, because
+//! it may never have happened and omitting it cannot create a violation.
 //!
-//! An act comes before another one *in session order* when both belong to one session and the first had been
-//! acknowledged before the second began. Sessions do one thing at a time as a rule; for those that do not, and for
-//! operations with an unknown outcome (which come before nothing), a session is split into *chains*, each of them
-//! totally ordered, so that a vector of counts by chain says what an act has behind it.
+//! One act precedes another *in session order* if both belong to the same session and the first was
+//! acknowledged before the second began. Sessions normally perform one operation at a time. To
+//! handle those that do not, and operations with an unknown outcome (which precede nothing), each
+//! session is split into totally ordered *chains*. A vector with one count per chain then describes
+//! the acts that precede a given act.
 //!
-//! Reads do not always name one write. A value that was written twice, a delete (which all leave the same nothing
-//! behind) or an initial value that somebody writes too leave several candidates. [`settle`] tries them: it first leaves
-//! such reads out, which can only help, so that what falls then falls; then it tries the likely choices, each of which
-//! may prove that the guarantee holds; then all of them, within the budget.
+//! A read does not always identify a single write. There are several candidates if a value was
+//! written twice, if several deletes left the key absent, or if the initial value was also written.
+//! [`settle`] resolves this in three stages. It first omits the ambiguous reads, which cannot
+//! create a violation, so any violation found is real. It then tries the likely choices, any of
+//! which may prove that the guarantee holds. Finally, it tries all choices within the budget.
 
 mod builder;
 mod clocks;
@@ -30,76 +33,80 @@ pub(super) use graph::{Graph, Step, Why, acts_on, shortened};
 use crate::checkers::story::{object, quote};
 use crate::history::{Function, History, KeyId, OperationId};
 
-/// An act, by the order of invocation.
+/// The index of an `Act`, in order of invocation.
 pub(crate) type ActId = usize;
 
 /// A read or a write that took effect.
 #[derive(Clone, Debug)]
 pub(crate) struct Act {
-    /// The operation that it is, or is half of.
+    /// The history operation that this `Act` represents. A compare-and-set is represented by two
+    /// `Act`s.
     pub(crate) operation: OperationId,
-    /// Its session.
+    /// The session that performed the operation.
     pub(crate) session: u32,
-    /// Its key.
+    /// The key that was read or written.
     pub(crate) key: KeyId,
-    /// Its chain, from 0.
+    /// The index of the chain that contains this operation, starting at 0.
     pub(crate) chain: usize,
-    /// Its number in its chain, from 1.
+    /// The operation's position in its chain, starting at 1.
     pub(crate) number: u32,
-    /// The last acts of the session's chains that come before it in session order.
+    /// For each of the session's chains, the last operation that precedes this one in session
+    /// order.
     pub(crate) after: Vec<ActId>,
-    /// What it does.
+    /// Whether the operation is a read or a write.
     pub(crate) role: Role,
 }
 
-/// What an act does.
+/// The kind of an `Act`, which is either a read or a write.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Role {
-    /// It puts a value there, or takes it away.
+    /// The operation writes or deletes a value.
     Write,
-    /// It finds what something put there.
+    /// The operation reads a value from the given source.
     Read(Source),
 }
 
-/// Where the value of a read comes from.
+/// The source of the value that a read returned.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Source {
-    /// It was there from the beginning.
+    /// The key's initial value.
     Initial,
-    /// A write.
+    /// The given write.
     Write(ActId),
-    /// Appends, all that it found: a list of [`Acts::lists`].
+    /// The appends that the read observed, as an index into [`Acts::lists`].
     List(usize),
-    /// Nobody wrote it: a value out of thin air.
+    /// No operation wrote the value, so it came out of thin air.
     Nobody,
-    /// One of several candidates, and nobody chose.
+    /// There are several candidates, and none has been chosen.
     Open,
 }
 
-/// All acts of a history, with one choice of what reads name.
+/// All reads and writes that took effect in a history, given one particular choice of the write
+/// that each read observed.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Acts {
-    /// In order of invocation.
+    /// The reads and writes, in order of invocation.
     pub(crate) all: Vec<Act>,
-    /// How many chains there are.
+    /// The number of chains.
     pub(crate) chain_count: usize,
-    /// The writes of each key, by chain, in their order.
+    /// The writes to each key, grouped by chain and in chain order.
     pub(crate) writes: Vec<Vec<ChainWrites>>,
-    /// What reads of appends found, in the order in which they found it.
+    /// The appends that each read of a list observed, in the order in which they appear in the
+    /// result.
     pub(crate) lists: Vec<Vec<ActId>>,
 }
 
-/// The writes of one key in one chain.
+/// The writes to one key in one chain.
 #[derive(Clone, Debug)]
 pub(crate) struct ChainWrites {
-    /// The chain.
+    /// The index of the chain.
     pub(crate) chain: usize,
-    /// Number in the chain, and act.
+    /// Each write's position in the chain, paired with its `ActId`.
     pub(crate) writes: Vec<(u32, ActId)>,
 }
 
 impl ChainWrites {
-    /// The last of them that is among the first `count` acts of the chain.
+    /// Returns the last write among the first `count` operations in the chain.
     pub(crate) fn last_within(&self, count: u32) -> Option<ActId> {
         let end = self.writes.partition_point(|(number, _)| *number <= count);
         end.checked_sub(1).map(|index| self.writes[index].1)
@@ -107,7 +114,8 @@ impl ChainWrites {
 }
 
 impl Acts {
-    /// The act's predecessors: in session order, and the write that it reads.
+    /// Returns an operation's direct predecessors, which are its predecessors in session order and
+    /// the write that it read from.
     pub(crate) fn before(&self, act: ActId) -> impl Iterator<Item = ActId> + '_ {
         let act = &self.all[act];
         act.after.iter().copied().chain(act.source())
@@ -115,7 +123,7 @@ impl Acts {
 }
 
 impl Act {
-    /// The write that it reads.
+    /// Returns the write that this operation read from, if any.
     pub(crate) fn source(&self) -> Option<ActId> {
         match self.role {
             Role::Read(Source::Write(write)) => Some(write),
@@ -123,13 +131,14 @@ impl Act {
         }
     }
 
-    /// Whether it is a read.
+    /// Returns whether this operation is a read.
     pub(crate) fn is_read(&self) -> bool {
         matches!(self.role, Role::Read(_))
     }
 }
 
-/// An act in a story: `the write of x = 1`, `the delete of x`, `the read of x = 1`.
+/// Describes an operation for a violation report, as in `the write of x = 1`, `the delete of x` or
+/// `the read of x = 1`.
 pub(crate) fn describe(history: &History, act: &Act) -> String {
     let operation = history.operation(act.operation);
     let key = object(operation);

@@ -1,13 +1,15 @@
-//! Bounded staleness while a run goes on: each read is measured when it ends.
+//! The online checker for bounded staleness, which measures each read as it ends.
 //!
-//! All that [`measures`](crate::measures::staleness) goes by is known by then: what the read returned, which updates had
-//! surely taken effect before it began, and which of those surely came after what it shows. So a read that was too far
-//! behind stays so. Only who found nothing may have to wait: while a delete is open that may explain it, nobody knows by which
-//! effect, and it is measured again when the delete has ended.
+//! Everything that [`measures`](crate::measures::staleness) needs is known when a read ends. This
+//! includes the value returned, the updates that had definitely taken effect before the read began,
+//! and which of those definitely followed the returned value. A violation is therefore final. Only
+//! a read that found no value may have to wait. If an open delete could explain it, the read is
+//! measured again once the delete has ended.
 //!
-//! From the newest update of the key the checker goes back to the one that was shown, so that an event costs as many steps
-//! as the read is versions behind, and those under way at once. A reader that is very far behind would cost too much: then nothing is said
-//! until the end, when the judge of the whole says it in any case.
+//! The checker walks back from the key's newest update to the one that the read returned. An event
+//! therefore costs one step for each version that the read is behind and for each concurrent
+//! update. If a read is so far behind that this would be too expensive, the checker reports nothing
+//! until the end of the run, when the offline checker reports it anyway.
 
 use crate::checkers::{OnlineChecker, Terms, Unclear, Witness, repeated};
 use crate::history::pages::Pages;
@@ -18,10 +20,10 @@ use crate::measures::{Behind, instant_of};
 
 use super::{NO_READS, NO_WHOLE_VALUES, is_too_far, stale};
 
-/// No read is followed further back than this.
+/// The maximum number of updates to walk back through for one read.
 const STEPS_MAX: u32 = 10_000;
 
-/// A checker on these terms. Without a bound there is nothing to find.
+/// Creates an online checker with these parameters, or returns `None` if they set no bound.
 pub(crate) fn live(terms: &Terms) -> Option<Box<dyn OnlineChecker>> {
     let is_bounded = terms.versions.is_some() || terms.time.is_some();
     is_bounded.then(|| {
@@ -40,29 +42,30 @@ pub(crate) fn live(terms: &Terms) -> Option<Box<dyn OnlineChecker>> {
 #[derive(Clone, Debug)]
 struct Live {
     terms: Terms,
-    /// Why nothing can be said until the end.
+    /// The reason why no result can be given until the end of the run.
     unclear: Option<String>,
-    /// Whether any read showed how old it was.
+    /// Whether the staleness of any read has been measured.
     has_measured: bool,
-    /// Whether any was too far behind.
+    /// Whether any read has exceeded the bound.
     has_found: bool,
     has_withdrawn: bool,
     keys: Pages<Key>,
-    /// For each update, by its number, the one of its key that was invoked before it.
+    /// For each update, the previously invoked update of the same key, indexed by update number.
     before: Pages<Option<OperationId>>,
 }
 
 #[derive(Clone, Debug, Default)]
 struct Key {
-    /// The update that was invoked last.
+    /// The most recently invoked update.
     newest: Option<OperationId>,
-    /// In order of invocation.
+    /// The key's deletes, in order of invocation.
     deletes: Vec<OperationId>,
-    /// Reads that found nothing, and that an open delete may explain.
+    /// The reads that found no value and that an open delete may explain.
     waiting: Vec<OperationId>,
 }
 
-/// Which updates surely came after what a read shows: those that were invoked after a place; all; none so far.
+/// The set of updates that definitely followed the value that a read returned. The set contains
+/// every update, only the updates invoked after a given position, or no updates so far.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum After {
     All,
@@ -122,7 +125,7 @@ impl Live {
                 return;
             }
         }
-        // The history may have gone on.
+        // The history may already extend beyond this event.
         let first = history.first_repeated_write();
         if let Some(write) = first.filter(|&write| write <= id) {
             self.unclear = Some(repeated(history, write));
@@ -156,7 +159,7 @@ impl Live {
         }
     }
 
-    /// Measures a read that has ended, by what is known at a place.
+    /// Measures a completed read, using what is known at the position `now`.
     fn measure(
         &mut self,
         history: &History,
@@ -188,7 +191,8 @@ impl Live {
         }
     }
 
-    /// Which delete explains best that a read found nothing, and whether that may change.
+    /// Determines how well the key's deletes explain a read that found no value. Also returns
+    /// whether the explanation may still change.
     fn deleted(&mut self, history: &History, read: OperationId, now: Place) -> (After, bool) {
         let end = history.completed(read);
         let deletes = &self.key(history.key_id(read)).deletes;
@@ -217,7 +221,7 @@ impl Live {
         }
     }
 
-    /// How far behind a read is; `None` where to tell would cost too much.
+    /// Returns how far behind a read is, or `None` if computing that would be too expensive.
     fn behind(&self, history: &History, read: OperationId, after: After) -> Option<Behind> {
         let began = history.invoked(read);
         let mut versions = 0;

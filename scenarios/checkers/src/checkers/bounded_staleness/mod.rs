@@ -1,18 +1,22 @@
-//! **Bounded staleness**: no read is further behind than so many versions, or than so much time.
+//! **Bounded staleness** requires that no read is more than a given number of versions or a given
+//! time behind.
 //!
-//! *k-staleness and t-staleness (Bailis et al., Probabilistically Bounded Staleness for Practical Partial Quorums, VLDB
-//! 2012); a history is k-atomic (Aiyer, Alvisi and Bazzi, On the Availability of Non-strict Quorum Systems, DISC 2005)
-//! only if no read is k versions or more behind.* How far a read was behind is measured by
-//! [`measures`](crate::measures::staleness), which is where the definition stands; here it is compared with the bounds
-//! that were asked for. What is measured is what is proven, a lower bound: a read that is accused was at least so stale.
+//! *These bounds are k-staleness and t-staleness (Bailis et al., Probabilistically Bounded
+//! Staleness for Practical Partial Quorums, VLDB 2012). A history is k-atomic (Aiyer, Alvisi and
+//! Bazzi, On the Availability of Non-strict Quorum Systems, DISC 2005) only if no read is k or more
+//! versions behind.* The staleness of a read is defined and measured in
+//! [`measures`](crate::measures::staleness), and this checker compares it with the requested
+//! bounds. The measurement is a proven lower bound, so a reported read was at least that stale.
 //!
-//! With a bound of no versions and no time this says: who reads sees every update that was surely there when they
-//! began. That is weaker than linearizability, since reads at once with one update may still contradict each other.
+//! With bounds of zero versions and zero time, every read must see every update that had definitely
+//! taken effect when the read began. This is weaker than linearizability, because reads that are
+//! concurrent with an update may still contradict each other.
 //!
-//! While a run goes on, [`live`] measures each read as it ends.
+//! During a run, [`live`] measures each read as it ends.
 //!
-//! By the history alone, with real time. Without a bound there is nothing to judge, and the reason says how far behind
-//! reads were. Not judged where reads do not name their writes. O(n log n).
+//! The checker uses only the history, including real time, and takes O(n log n) time. Without a
+//! bound there is nothing to check, and the verdict instead reports how far behind the reads were.
+//! There is no verdict if the reads in the history cannot be matched to their writes.
 
 pub(super) mod live;
 
@@ -32,7 +36,7 @@ fn is_too_far(terms: &Terms, behind: &Behind) -> bool {
         || terms.time.is_some_and(|most| behind.time > most)
 }
 
-/// See the [module](self).
+/// Checks bounded staleness. See the [module](self) documentation.
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let (history, setting) = (question.history, question.setting);
     if setting.order == Order::Session {
@@ -41,7 +45,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     }
     let terms = setting.terms;
     let (mut versions, mut time, mut reads) = (0, Span::ZERO, 0_u64);
-    // The one that ended first, and how many there are.
+    // Track the violating read that ended first, and the number of violating reads.
     let mut first: Option<Behind> = None;
     let mut count = 0_u64;
     let measured = each_read(history, setting, |behind| {
@@ -80,13 +84,14 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     Ok(ruling)
 }
 
-/// `2 versions and 3 ms behind`.
+/// Describes how stale a read is, as in `2 versions and 3 ms behind`.
 fn in_words(versions: u64, time: Span) -> String {
     let many = if versions == 1 { "" } else { "s" };
     format!("{versions} version{many} and {time} behind")
 }
 
-/// The read that proves that an update had taken effect before a later operation began, if its acknowledgement does not.
+/// Returns the read that proves an update took effect before a later operation began. Returns
+/// `None` if the update's acknowledgement already proves this.
 fn proving_read(history: &History, update: OperationId, later: OperationId) -> Option<OperationId> {
     let is_acknowledged = history.operation(update).is_ok()
         && history

@@ -1,4 +1,5 @@
-//! **`cc`, causal consistency**: whoever sees an effect sees its causes. See the [folder](super).
+//! **`cc`, causal consistency**, requires that an operation that sees an effect also sees its
+//! causes. See the [parent module](super).
 
 use crate::checkers::{Question, Ruling, Unsupported, Witness};
 use crate::history::History;
@@ -6,10 +7,10 @@ use crate::history::History;
 use super::order::{CausalOrder, NoOrder, links, tell_pattern};
 use crate::checkers::acts::{Acts, Judged, Objects, Role, Source, describe, settle};
 
-/// See the [module](self).
+/// Checks causal consistency. See the [module](self) documentation.
 ///
 /// # Errors
-/// When an operation has a function that registers do not know.
+/// Returns an error if the history has an operation that registers do not support.
 pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let bytes = question.setting.budget.bytes;
     settle(question, Objects::Registers, |history, acts, states| {
@@ -26,7 +27,8 @@ fn judge(history: &History, acts: &Acts, _: u64, bytes: u64) -> Judged {
     }
 }
 
-/// *WriteCOInitRead* and *WriteCORead*. The first proof tells by which operations the write is in the read's past.
+/// Finds the patterns *WriteCOInitRead* and *WriteCORead*. The first witness includes the
+/// operations that put the write in the read's causal past.
 pub(super) fn bad_reads(order: &CausalOrder<'_>, guarantee: &str) -> Vec<Witness> {
     let CausalOrder { history, acts, .. } = *order;
     let mut found = Vec::new();

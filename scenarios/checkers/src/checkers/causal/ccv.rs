@@ -1,8 +1,9 @@
-//! **`ccv`, causal convergence**: causal consistency, and one order in which everybody settles concurrent writes.
+//! **`ccv`, causal convergence**, requires causal consistency and a single order in which all
+//! sessions resolve concurrent writes.
 //!
-//! The bad pattern is a circle in `co ∪ cf`, where `a cf b` when a read that had write `a` in its causal past returned
-//! write `b` of the same key. Of each chain only the last such `a` is looked at: those before it come before it by `co`.
-//! See the [folder](super).
+//! The bad pattern is a cycle in `co ∪ cf`, where `a cf b` holds if a read with write `a` in its
+//! causal past returned write `b` of the same key. Only the last such `a` in each chain is
+//! considered, because the earlier ones precede it in `co`. See the [parent module](super).
 
 use crate::checkers::{Question, Ruling, Unsupported};
 use crate::history::History;
@@ -12,13 +13,13 @@ use super::order::{CausalOrder, NoOrder, tell_cycle};
 use crate::checkers::acts::{Acts, Graph, Judged, Objects, Why, settle};
 
 const GUARANTEE: &str = "causal convergence";
-/// *CyclicCF*.
+/// The description of the pattern *CyclicCF*.
 const NO_COMMON_ORDER: &str = "no single order of the writes fits all reads";
 
-/// See the [module](self).
+/// Checks causal convergence. See the [module](self) documentation.
 ///
 /// # Errors
-/// When an operation has a function that registers do not know.
+/// Returns an error if the history has an operation that registers do not support.
 pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let budget = question.setting.budget;
     settle(question, Objects::Registers, |history, acts, states| {

@@ -1,6 +1,7 @@
-//! **`cm`, causal memory**: causal consistency, and one order of writes for all that a session reads
-//! (*Ahamad, Neiger, Burns, Kohli and Hutto, Causal Memory, 1995*); and **`pram-per-process`**, which knows the order of
-//! sessions alone. See the [folder](super).
+//! **`cm`, causal memory**, requires causal consistency and a single order of writes that explains
+//! all reads of a session (*Ahamad, Neiger, Burns, Kohli and Hutto, Causal Memory, 1995*). This
+//! module also checks **`pram-per-process`**, which considers only session order. See the [parent
+//! module](super).
 
 use crate::checkers::{Budget, Question, Ruling, Unsupported, Witness};
 use crate::history::History;
@@ -13,10 +14,10 @@ use crate::checkers::acts::{Acts, Objects, settle};
 const GUARANTEE: &str = "causal memory";
 const PRAM: &str = "PRAM";
 
-/// See the [module](self).
+/// Checks causal memory. See the [module](self) documentation.
 ///
 /// # Errors
-/// When an operation has a function that registers do not know.
+/// Returns an error if the history has an operation that registers do not support.
 pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let budget = question.setting.budget;
     settle(question, Objects::Registers, |history, acts, states| {
@@ -36,10 +37,10 @@ pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     })
 }
 
-/// `pram-per-process`; see the [module](self).
+/// Checks `pram-per-process`. See the [module](self) documentation.
 ///
 /// # Errors
-/// When an operation has a function that registers do not know.
+/// Returns an error if the history has an operation that registers do not support.
 pub(crate) fn check_pram(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let budget = question.setting.budget;
     settle(question, Objects::Registers, |history, acts, states| {
@@ -53,7 +54,7 @@ pub(crate) fn check_pram(question: &Question<'_>) -> Result<Ruling, Unsupported>
     })
 }
 
-/// Judges each session by the last read of each of its chains.
+/// Checks each session, starting from the last read in each of its chains.
 fn judge_sessions(
     history: &History,
     acts: &Acts,

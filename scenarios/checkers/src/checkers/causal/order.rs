@@ -1,4 +1,4 @@
-//! Causal order, and how its bad patterns are told.
+//! The causal order of operations, and the witnesses for its bad patterns.
 
 use std::collections::BTreeSet;
 
@@ -11,24 +11,25 @@ use crate::checkers::acts::{
     ActId, Acts, Clocks, Graph, Role, Source, Step, Why, acts_on, describe, shortened,
 };
 
-/// Causal order: session order, and every write before the reads of its value.
+/// The causal order, which includes session order and places every write before the reads of its
+/// value.
 pub(crate) struct CausalOrder<'a> {
     pub(crate) history: &'a History,
     pub(crate) acts: &'a Acts,
-    /// What each act has in its causal past.
+    /// The causal past of each operation.
     pub(crate) clocks: Clocks,
 }
 
-/// Why there is no causal order to go by.
+/// The reason why the causal order could not be built.
 pub(crate) enum NoOrder {
-    /// A bad pattern: a value out of thin air, or a circle.
+    /// The history has a bad pattern, either a value out of thin air or a cycle.
     Violated(Box<Witness>),
-    /// The clocks would be too big.
+    /// The clocks would exceed the memory budget.
     TooBig(String),
 }
 
 impl<'a> CausalOrder<'a> {
-    /// The causal order of acts.
+    /// Builds the causal order of `acts`.
     pub(crate) fn new(
         history: &'a History,
         acts: &'a Acts,
@@ -47,7 +48,7 @@ impl<'a> CausalOrder<'a> {
             }
         } else {
             let order = Graph::new(acts, |_| true).order().map_err(|cycle| {
-                // CyclicCO.
+                // This is the pattern CyclicCO.
                 let pattern = "causality forms a cycle";
                 let witness = tell_cycle(history, acts, &cycle, pattern, guarantee);
                 NoOrder::Violated(Box::new(witness))
@@ -65,12 +66,12 @@ impl<'a> CausalOrder<'a> {
         })
     }
 
-    /// Whether one act is in the causal past of another, or is the same.
+    /// Returns whether `earlier` equals `later` or is in its causal past.
     pub(crate) fn has_behind(&self, later: ActId, earlier: ActId) -> bool {
         self.clocks.has_behind(self.acts, later, earlier)
     }
 
-    /// For each chain, the last write of a read's key in what a clock counts.
+    /// Returns each chain's last write to a read's key, among the operations that `clock` covers.
     pub(crate) fn known_writes<'b>(
         &'b self,
         read: ActId,
@@ -84,13 +85,13 @@ impl<'a> CausalOrder<'a> {
 }
 
 impl Acts {
-    /// Whether every act stands after what comes before it.
+    /// Returns whether every operation has a higher index than all of its predecessors.
     fn before_in_order(&self) -> bool {
         (0..self.all.len()).all(|act| self.before(act).all(|earlier| earlier < act))
     }
 }
 
-/// *ThinAirRead*.
+/// Returns a witness of the pattern *ThinAirRead*, if it occurs.
 pub(crate) fn thin_air_read(history: &History, acts: &Acts, guarantee: &str) -> Option<Witness> {
     let is_thin = |act: &ActId| acts.all[*act].role == Role::Read(Source::Nobody);
     let read = (0..acts.all.len()).find(is_thin)?;
@@ -106,7 +107,8 @@ pub(crate) fn thin_air_read(history: &History, acts: &Acts, guarantee: &str) -> 
     Some(tell_pattern(history, acts, &[read], &why, guarantee))
 }
 
-/// A witness of a pattern: its acts, the culprit last.
+/// Builds the witness for a bad pattern from the operations involved, with the offending operation
+/// last.
 pub(crate) fn tell_pattern(
     history: &History,
     acts: &Acts,
@@ -131,7 +133,8 @@ pub(crate) fn tell_pattern(
     Witness::new(history, operations, at, why.to_owned(), story)
 }
 
-/// A witness of a circle: what lies on it and the reads that show its steps; the one that ended last is the culprit.
+/// Builds the witness for a cycle from its operations and the reads that justify its steps. The
+/// operation that ended last is reported as the offender.
 pub(crate) fn tell_cycle(
     history: &History,
     acts: &Acts,
@@ -154,7 +157,8 @@ pub(crate) fn tell_cycle(
     tell_pattern(history, acts, &shown, &why, guarantee)
 }
 
-/// The acts by which one act comes before another: what begins and ends each stretch within a session.
+/// Returns the operations that link `from` to `to` in causal order. Where consecutive operations
+/// belong to the same session, only the first and last are kept.
 pub(crate) fn links(acts: &Acts, from: ActId, to: ActId) -> Vec<ActId> {
     let way = Graph::new(acts, |_| true).path(from, to);
     let way = way.unwrap_or_default();

@@ -1,9 +1,11 @@
-//! What the reads of one session say of the order of all writes.
+//! Saturation, which derives the order of writes that one session's reads imply.
 //!
-//! Grows `hb` for the last read of a chain: from causal order (or, for PRAM, session order and the session's own reads),
-//! and then for each read of the session up to there: every other write of its key that it has behind it comes before
-//! the one that it returned. Clocks are swept until they no longer change, then the reads are looked at again, until they
-//! have nothing to add, or a write would have to come before itself.
+//! The algorithm builds `hb` for the last read of a chain. It starts from the causal order or, for
+//! PRAM, from session order and the session's own reads. It then examines each of the session's
+//! reads up to that last read. The write that a read returned is ordered after all other writes to
+//! the key that precede the read. The clocks are propagated until they stop changing, and the reads
+//! are examined again. This repeats until the reads add nothing or a write would have to precede
+//! itself.
 
 use crate::checkers::acts::{
     ActId, Acts, Clocks, Graph, Role, Source, Why, acts_on, describe, shortened,
@@ -13,19 +15,19 @@ use crate::history::History;
 
 use super::order::{tell_cycle, tell_pattern};
 
-/// *CyclicHB*.
+/// The description of the pattern *CyclicHB*.
 const NO_SESSION_ORDER: &str = "no order of the writes fits the reads of one session";
 
-/// What `hb` grows from.
+/// The relation from which `hb` is built.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Base {
-    /// Causal order.
+    /// The causal order.
     Causal,
-    /// Session order, and what the session itself read.
+    /// Session order, together with the session's own reads.
     Sessions,
 }
 
-/// One write comes before another, as a read shows.
+/// An ordering between two writes that a read implies.
 #[derive(Clone, Copy)]
 struct Shown {
     earlier: ActId,
@@ -33,13 +35,13 @@ struct Shown {
     by: ActId,
 }
 
-/// The `hb` of one read.
+/// The `hb` relation of one read.
 pub(super) struct Saturation<'a> {
     history: &'a History,
     acts: &'a Acts,
     base: Base,
     session: u32,
-    /// The reads of the session up to the one in question.
+    /// The session's reads, up to the read being checked.
     reads: Vec<ActId>,
     clocks: Clocks,
     shown: Vec<Shown>,
@@ -54,7 +56,8 @@ impl<'a> Saturation<'a> {
         last: ActId,
         budget: Budget,
     ) -> Result<Self, String> {
-        // What the session did before: its own acts are all that count here, and they are few.
+        // Find the session's earlier operations. Only the session's own operations matter here, and
+        // there are few of them.
         let mut is_before = vec![false; last + 1];
         let mut left = vec![last];
         while let Some(act) = left.pop() {
@@ -75,7 +78,8 @@ impl<'a> Saturation<'a> {
         })
     }
 
-    /// The first proof against the session, if there is one; the reason where the budget ran out.
+    /// Returns the first witness of a violation in this session, if there is one, or an explanation
+    /// if the budget runs out.
     pub(super) fn run(
         &mut self,
         guarantee: &str,
@@ -101,7 +105,7 @@ impl<'a> Saturation<'a> {
         }
     }
 
-    /// Carries what is behind each act one round further. Whether anything changed.
+    /// Propagates the clocks by one round, and returns whether anything changed.
     fn sweep(&mut self) -> bool {
         let mut is_changed = false;
         let mut shown = self.shown.iter().peekable();
@@ -120,7 +124,8 @@ impl<'a> Saturation<'a> {
         is_changed
     }
 
-    /// Notes what a read says of the order of writes; the proof that it can't be.
+    /// Records the order of writes that a read implies, or returns a witness if that order is
+    /// impossible.
     fn look_at(&mut self, read: ActId, guarantee: &str) -> Option<Witness> {
         let acts = self.acts;
         let act = &acts.all[read];
@@ -137,7 +142,8 @@ impl<'a> Saturation<'a> {
             }
             _ => return None,
         };
-        // Only without causal order: it has read what it was to cause itself.
+        // The read returned a write that follows it, which can happen only if the base is not the
+        // causal order.
         if self.clocks.has_behind(acts, returned, read) {
             let cycle = self.graph().path(read, returned)?;
             let cycle: Vec<_> = cycle.into_iter().chain([(returned, Why::Read)]).collect();
@@ -177,7 +183,7 @@ impl<'a> Saturation<'a> {
         None
     }
 
-    /// *WriteHBInitRead*.
+    /// Builds the witness of the pattern *WriteHBInitRead*.
     fn tell_initial(&self, write: ActId, read: ActId, guarantee: &str) -> Witness {
         let (history, acts) = (self.history, self.acts);
         let why = format!(
@@ -193,7 +199,7 @@ impl<'a> Saturation<'a> {
         tell_pattern(history, acts, &shown, &why, guarantee)
     }
 
-    /// What has been found so far, for telling it.
+    /// Returns the graph of the orderings found so far, for building a witness.
     fn graph(&self) -> Graph {
         let counts =
             |act: ActId| self.base == Base::Causal || self.acts.all[act].session == self.session;

@@ -1,15 +1,20 @@
-//! **No discarded conflict**: of two acknowledged writes at once, neither is gone without a trace.
+//! **No discarded conflict** requires that neither of two concurrent, acknowledged writes
+//! disappears without a trace.
 //!
-//! Two writes of one key are at once when neither is [surely before](crate::history::History::surely_before) the other.
-//! One of them is *discarded* when a look after both acknowledgements (a read that began later, or a replica's final
-//! contents) shows the other without it, and no look in the whole run ever shows it. A store that resolves conflicts by
-//! last write wins discards by design, and tells both clients that all is well (Shapiro et al., A Comprehensive Study of
-//! Convergent and Commutative Replicated Data Types, 2011; DDIA chapter 5, "Last write wins"). One that keeps both as
-//! siblings, or that merges them, does not.
+//! Two writes of a key are concurrent if neither is [definitely
+//! before](crate::history::History::surely_before) the other. One of them is *discarded* if an
+//! observation after both acknowledgements shows only the other, and no observation in the whole
+//! run ever shows it. An observation is a read or a replica's final contents. A store that resolves
+//! conflicts by last-write-wins discards writes by design, while reporting success to both clients
+//! (Shapiro et al., A Comprehensive Study of Convergent and Commutative Replicated Data Types,
+//! 2011; DDIA chapter 5, "Last write wins"). A store that keeps both writes as siblings or merges
+//! them does not.
 //!
-//! Writes and compare-and-sets of whole values; deletes write nothing that could be seen. What was overwritten by a third
-//! write, later than both, before anybody looked is not judged: nobody can say whether it had been there. Not judged
-//! without the final contents, where what nobody read may still be. O(n log n + pairs at once).
+//! The check covers writes and compare-and-sets of whole values, but not deletes, which write
+//! nothing observable. Two concurrent writes are not checked if a later write overwrote both before
+//! any observation, because it is unknown whether they were ever present. The check also requires
+//! the final contents, which may still hold values that were never read. It takes O(n log n +
+//! concurrent pairs) time.
 
 use std::collections::BTreeSet;
 
@@ -20,7 +25,7 @@ use super::super::{Question, Ruling, Unsupported, Witness};
 use super::objects::{Eye, Kind, Look, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
 
-/// See the [module](self).
+/// Checks for discarded conflicts. See the [module](self) documentation.
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let reason = match question.contents() {
@@ -53,7 +58,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     Ok(Ruling::from_witnesses(witnesses, 0))
 }
 
-/// Judges one key, whose acknowledged writes are in order of invocation.
+/// Checks one key, given its acknowledged writes in order of invocation.
 fn judge(
     question: &Question<'_>,
     writes: &[OperationId],
@@ -65,13 +70,13 @@ fn judge(
         return;
     };
     let key = history.key_id(*first);
-    // By look: what it shows; and all that any of them shows.
+    // Collect the writes that each observation shows, and then the union of all of them.
     let shows: Vec<Vec<OperationId>> = looks
         .iter()
         .map(|look| shown(history, key, look.value))
         .collect();
     let seen: BTreeSet<OperationId> = shows.iter().flatten().copied().collect();
-    // By write that was seen: the last look that showed it.
+    // For each write that was seen, find the last observation that showed it.
     let mut last_look: Vec<(OperationId, usize)> = Vec::new();
     for (index, writes) in shows.iter().enumerate() {
         last_look.extend(writes.iter().map(|write| (*write, index)));
@@ -82,7 +87,7 @@ fn judge(
         let (found, index) = last_look.get(after.checked_sub(1)?)?;
         (*found == write).then(|| looks[*index])
     };
-    // The writes under way at once with the one that is looked at, of those that were invoked before it.
+    // These are the earlier-invoked writes that are concurrent with the current write.
     let mut at_once: Vec<OperationId> = Vec::new();
     let mut pairs: Vec<(OperationId, OperationId)> = Vec::new();
     for &write in writes {

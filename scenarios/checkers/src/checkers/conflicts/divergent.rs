@@ -1,14 +1,16 @@
-//! **No divergent handler**: replicas that saw the same updates make the same of them.
+//! **No divergent handler** requires that replicas that saw the same updates resolve them in the
+//! same way.
 //!
-//! A handler that resolves conflicts must be a function of the updates alone. One that goes by the clock of its machine,
-//! by the order in which updates happened to arrive, or by chance leaves replicas apart that have nothing left to tell
-//! each other (DDIA chapter 5, "Custom conflict resolution logic").
+//! A conflict handler must depend only on the updates. If it depends on the local clock, on the
+//! order in which updates arrived, or on chance, replicas can differ even after they have exchanged
+//! all updates (DDIA chapter 5, "Custom conflict resolution logic").
 //!
-//! It falls when two replicas, healed and at rest, hold different values of a key of which some updates were made at
-//! once, and neither is merely behind: no value that one holds was [surely
-//! before](crate::history::History::surely_before) what the other holds. Whoever lacks an update fails convergence and
-//! durability; who has them all and decided otherwise fails this, too. Not judged where no updates were made at once.
-//! O(n + replicas × keys).
+//! The guarantee is violated if two healed and settled replicas hold different values for a key
+//! that had concurrent updates, and neither replica is merely behind. A replica is behind if a
+//! value that it holds was written [definitely before](crate::history::History::surely_before) a
+//! value that the other holds. A replica that lacks an update violates convergence and durability.
+//! A replica that has all updates but resolved them differently also violates this guarantee. A
+//! history without concurrent updates gets no verdict. The check takes O(n + replicas × keys) time.
 
 use crate::history::{History, KeyId, Operation, OperationId, Value};
 
@@ -19,7 +21,7 @@ use super::lost_update::updates;
 use super::objects::{Kind, kinds, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
 
-/// See the [module](self).
+/// Checks for divergent conflict handlers. See the [module](self) documentation.
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let state = match question.contents() {
@@ -61,11 +63,12 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     Ok(Ruling::from_witnesses(witnesses, 0))
 }
 
-/// Two acknowledged updates of a key that were made at once.
+/// Returns two concurrent, acknowledged updates of a key, if there are any.
 fn at_once(history: &History, updates: &[&Operation]) -> Option<(OperationId, OperationId)> {
     let mut newest: Option<OperationId> = None;
     for update in updates.iter().filter(|it| it.is_ok()) {
-        // The one that took effect last of those before is at once with it, if any is.
+        // If any earlier update is concurrent with the current update, then so is the earlier
+        // update that took effect last.
         if let Some(before) = newest
             && !history.surely_before(before, update.id)
         {
@@ -80,7 +83,7 @@ fn at_once(history: &History, updates: &[&Operation]) -> Option<(OperationId, Op
     None
 }
 
-/// Whether one of two values was surely there before the other.
+/// Returns whether either of two values was definitely written before the other.
 fn is_behind(history: &History, key: KeyId, one: &Value, other: &Value) -> bool {
     let (one, other) = (
         shown(history, key, Some(one)),

@@ -1,15 +1,18 @@
-//! **No duplicated effect**: what was asked for once takes effect once.
+//! **No duplicated effect** requires that an operation that is requested once takes effect only
+//! once.
 //!
-//! Clients retry what was not answered, and messages arrive twice. Where an effect adds to what is there, twice is one
-//! too many, and it shows:
-//! - an element stands more often in a list than it was appended, or more than once in a set;
-//! - an element was dequeued (or is still in the queue in the end) more often than it was enqueued;
-//! - a counter shows more than all additions that may have happened by then add up to (where they have one sign).
+//! Clients retry unanswered requests, and messages can arrive twice. If an operation adds to the
+//! existing value, a duplicate is visible in one of these ways:
+//! - An element appears in a list more often than it was appended, or in a set more than once.
+//! - An element was dequeued, or remains in the queue at the end, more often than it was enqueued.
+//! - A counter exceeds the sum of all additions that may have happened by then, provided that they
+//!   all have the same sign.
 //!
-//! Every look counts, at a lagging replica too: it may show less than there is, but not more. By the history, and by the
-//! final contents where somebody looked. What may have happened counts in favour of the store: an operation without a
-//! known outcome once, one that failed not at all. Writes of whole values have the same effect once or twice, and are not
-//! judged. O(looks × elements).
+//! Every observation counts, even at a lagging replica, which may show less than the true state but
+//! never more. The check uses the history and, if they are available, the final contents.
+//! Uncertainty is resolved in favour of the store, so an operation with an unknown outcome counts
+//! once, while a failed operation does not count. Writes of whole values are idempotent and are not
+//! checked. The check takes O(observations × elements) time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -21,7 +24,7 @@ use super::lost_update::{Sum, updates};
 use super::nothing_to_judge;
 use super::objects::{Eye, Kind, Look, elements, kinds, looks};
 
-/// See the [module](self).
+/// Checks for duplicated effects. See the [module](self) documentation.
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let kinds = kinds(history);
@@ -70,7 +73,7 @@ impl Key<'_> {
         self.question.history
     }
 
-    /// The updates that may have brought each element.
+    /// Returns the updates that may have added each element.
     fn brought(&self) -> BTreeMap<&Value, Vec<OperationId>> {
         let mut brought: BTreeMap<&Value, Vec<OperationId>> = BTreeMap::new();
         for update in self.updates.iter().filter(|it| !it.is_fail()) {
@@ -95,11 +98,12 @@ impl Key<'_> {
                     .iter()
                     .filter(|it| self.history().invoked(**it) < look.ended);
                 let allowed = match self.kind {
-                    // Inserted twice is there once.
+                    // A set holds an element only once, even if it was inserted twice.
                     Kind::Set => 1,
                     _ => began.count() as u64,
                 };
-                // What nobody brought is a phantom, of which durability speaks.
+                // An element that no update added is a phantom, which the durability checker
+                // reports.
                 if by.is_empty() || times <= allowed || told.contains(&element) {
                     continue;
                 }
@@ -122,7 +126,8 @@ impl Key<'_> {
 
     fn counter(&self, witnesses: &mut Vec<Witness>) -> Result<(), String> {
         let initial = &Sum::new(self.question, &[])?.possible;
-        // By look: what may have happened by then. Both go by places.
+        // Compare each observation with the additions that may have happened by then. Both are
+        // ordered by position in the history.
         Sum::new(self.question, self.updates)?;
         let additions: Vec<(OperationId, i128)> = self
             .updates
@@ -258,7 +263,7 @@ impl Key<'_> {
     }
 }
 
-/// No more additions are told than this.
+/// The maximum number of additions listed in a witness.
 const TOLD_MAX: usize = 6;
 
 fn so_often(times: u64) -> String {

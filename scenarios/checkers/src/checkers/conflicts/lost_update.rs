@@ -1,21 +1,25 @@
-//! **No lost update**: nobody overwrites an update that they have not seen.
+//! **No lost update** requires that no client overwrites an update that it has not seen.
 //!
-//! *P4 of Berenson et al., A Critique of ANSI SQL Isolation Levels, SIGMOD 1995: `r1[x] … w2[x] … w1[x]`.* A
-//! *read-modify-write* is an update that was made from what was read: a compare-and-set, made from the value that it
-//! expected; or the first update of a key by a session after it had read that key. (That a session computes what it
-//! writes from what it has just read is taken for granted; ask for this check where it is so.) It falls when
-//! - two acknowledged read-modify-writes were made from the same version: whichever comes second has overwritten the
-//!   first without having seen it; or
-//! - an acknowledged update surely came after the version that an acknowledged read-modify-write was made from, and
-//!   surely before this itself.
+//! *This is anomaly P4 in Berenson et al., A Critique of ANSI SQL Isolation Levels, SIGMOD 1995:
+//! `r1[x] … w2[x] … w1[x]`.* A *read-modify-write* is an update that is based on a value that was
+//! read. It is either a compare-and-set, which is based on its expected value, or a session's first
+//! update of a key after reading that key. The checker assumes that a session computes each write
+//! from what it has just read, so request it only for such workloads. The guarantee is violated in
+//! two cases:
+//! - Two acknowledged read-modify-writes were based on the same version, so whichever came second
+//!   overwrote the first without seeing it.
+//! - An acknowledged update definitely came after the base version of an acknowledged
+//!   read-modify-write, and definitely before the read-modify-write itself.
 //!
-//! Both that are kept as siblings have not overwritten each other, and that is seen by whoever reads the two together.
+//! If a read returns two updates as siblings, that proves that neither has overwritten the other.
 //!
-//! Objects that know their own read-modify-writes lose one when its effect is missing in the [final
-//! contents](crate::checkers::FinalState) while a later or concurrent one is there: an acknowledged append that is not
-//! in the list, or additions (all of one sign) that add up to more than the sum that is held.
+//! For objects with built-in read-modify-write operations, an update is lost if its effect is
+//! missing from the [final contents](crate::checkers::FinalState) while a later or concurrent
+//! update is present. Examples are an acknowledged append that is not in the list, and additions of
+//! the same sign whose sum exceeds the stored value.
 //!
-//! O(n log n) for whole values; for lists their length in the end.
+//! The check takes O(n log n) time for whole values. For lists, the cost depends on their final
+//! length.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,25 +33,25 @@ use super::super::{InitialState, NullRead, Question, Ruling, Unsupported, Witnes
 use super::objects::{Kind, Look, elements, kinds, looks, shown};
 use super::{nothing_to_judge, why_no_reads_name_writes};
 
-/// What a read-modify-write was made from.
+/// The version on which a read-modify-write was based.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Base {
-    /// What was there before any update.
+    /// The initial value, before any update.
     Beginning,
-    /// What this write had left.
+    /// The value written by this operation.
     Write(OperationId),
 }
 
-/// An acknowledged update that was made from what was read.
+/// An acknowledged update that was based on a value that was read.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct ReadModifyWrite {
     pub(super) base: Base,
-    /// The read, where it was one of its own.
+    /// The read, if it was a separate operation.
     pub(super) read: Option<OperationId>,
     pub(super) update: OperationId,
 }
 
-/// See the [module](self).
+/// Checks for lost updates. See the [module](self) documentation.
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let kinds = kinds(history);
@@ -91,7 +95,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     Ok(Ruling::from_witnesses(witnesses, 0))
 }
 
-/// All acknowledged read-modify-writes of whole values, in order of invocation.
+/// Returns all acknowledged read-modify-writes of whole values, in order of invocation.
 pub(super) fn read_modify_writes(question: &Question<'_>, kinds: &[Kind]) -> Vec<ReadModifyWrite> {
     let history = question.history;
     let deleted: BTreeSet<KeyId> = history
@@ -114,7 +118,7 @@ pub(super) fn read_modify_writes(question: &Question<'_>, kinds: &[Kind]) -> Vec
             }
             continue;
         }
-        // A read that had not ended yet is no base.
+        // A read that had not yet ended cannot be the base.
         let began = history.invoked(operation.id);
         let has_ended = |read: &OperationId| history.completed(*read) < Some(began);
         let read = last_reads.remove(&at).filter(has_ended);
@@ -143,7 +147,7 @@ pub(super) fn read_modify_writes(question: &Question<'_>, kinds: &[Kind]) -> Vec
     found
 }
 
-/// What a read showed, where it can be the base of an update.
+/// Returns the version that a read observed, if it can be the base of an update.
 fn base_of(question: &Question<'_>, read: OperationId, is_deleted: bool) -> Option<Base> {
     let (history, setting) = (question.history, question.setting);
     match history.source(read)? {
@@ -187,7 +191,7 @@ fn of_whole_values(
     witnesses
 }
 
-/// Which writes were seen together, as siblings.
+/// A record of which writes were observed together as siblings.
 struct Kept {
     seen_in: BTreeMap<OperationId, BTreeSet<(u32, u32)>>,
 }
@@ -220,7 +224,8 @@ impl Kept {
     }
 }
 
-/// By key: the acknowledged updates in order of effect, each with that of those up to it which was invoked last.
+/// The acknowledged updates of each key in the order in which they took effect. Each position holds
+/// the most recently invoked update up to that point.
 struct Newest {
     keys: Vec<Vec<(Place, OperationId)>>,
 }
@@ -237,14 +242,15 @@ impl Newest {
         for key in &mut keys {
             key.sort_unstable();
             for index in 1..key.len() {
-                // Ids are in order of invocation.
+                // Operation identifiers increase in order of invocation.
                 key[index].1 = key[index].1.max(key[index - 1].1);
             }
         }
         Self { keys }
     }
 
-    /// An acknowledged update that surely came after the base and before the update.
+    /// Returns an acknowledged update that definitely came after the base and before the
+    /// read-modify-write, if there is one.
     fn between(&self, history: &History, one: &ReadModifyWrite) -> Option<OperationId> {
         let key = &self.keys[history.key_id(one.update).0 as usize];
         let began = history.invoked(one.update);
@@ -258,8 +264,8 @@ impl Newest {
     }
 }
 
-/// The operations of two updates that were made from one version: the version's, both reads, and the updates, the other
-/// one's last.
+/// Returns the operations that show that two updates were based on the same version. These are the
+/// base write, both reads and both updates, with the update of `other` last.
 pub(super) fn from_one_version(one: ReadModifyWrite, other: ReadModifyWrite) -> Vec<OperationId> {
     let base = match one.base {
         Base::Beginning => None,
@@ -335,7 +341,7 @@ fn told(
     Witness::new(history, operations, at, summary, story)
 }
 
-/// Acknowledged appends that are in no list in the end.
+/// Reports acknowledged appends that are missing from the final lists.
 fn of_list(
     question: &Question<'_>,
     appends: &[&Operation],
@@ -354,7 +360,7 @@ fn of_list(
             .copied()
             .filter(|it| it.is_ok() && !is_there(it));
         for lost in missing {
-            // What stands there although it did not come before is what took its place.
+            // The lost append was replaced by an append that is present and did not precede it.
             let other = appends.iter().copied().filter(is_there);
             let other = other
                 .filter(|it| !history.surely_before(it.id, lost.id))
@@ -389,7 +395,7 @@ fn of_list(
     Ok(())
 }
 
-/// Additions that are missing from the sum in the end.
+/// Reports additions that are missing from a counter's final value.
 fn of_counter(
     question: &Question<'_>,
     additions: &[&Operation],
@@ -437,11 +443,11 @@ fn of_counter(
     Ok(())
 }
 
-/// What additions to a key add up to.
+/// The sum of the additions to a key.
 pub(super) struct Sum {
-    /// The initial value and all that was acknowledged.
+    /// The initial value plus all acknowledged additions.
     pub(super) acknowledged: i128,
-    /// The same and all that may have happened.
+    /// The initial value plus all additions that may have taken effect.
     pub(super) possible: i128,
     is_negative: bool,
 }
@@ -449,7 +455,8 @@ pub(super) struct Sum {
 impl Sum {
     const TOLD_MAX: usize = 6;
 
-    /// `Err` where they have both signs, so that one that is missing can't be told from one too many.
+    /// Sums the additions. Returns an error if they have mixed signs, because a missing addition
+    /// then cannot be distinguished from a duplicated one.
     pub(super) fn new(question: &Question<'_>, additions: &[&Operation]) -> Result<Self, String> {
         if question.setting.initial_state == InitialState::Any {
             return Err("the initial sum is unknown".to_owned());
@@ -483,7 +490,7 @@ impl Sum {
         Ok(sum)
     }
 
-    /// The number that a counter holds.
+    /// Returns the numeric value of a counter.
     fn held(value: Option<&Value>) -> Result<i128, String> {
         match value {
             None => Ok(0),
@@ -494,7 +501,7 @@ impl Sum {
         }
     }
 
-    /// Whether less is held than was acknowledged.
+    /// Returns whether `held` falls short of the acknowledged sum.
     pub(super) fn is_short(&self, held: i128) -> bool {
         match self.is_negative {
             false => held < self.acknowledged,
@@ -507,7 +514,7 @@ pub(super) fn at_the_end(look: &&Look<'_>) -> bool {
     look.read().is_none()
 }
 
-/// By key: all updates, in order of invocation.
+/// Returns all updates of each key, in order of invocation.
 pub(in crate::checkers) fn updates(history: &History) -> Vec<Vec<&Operation>> {
     let mut updates = vec![Vec::new(); history.key_count()];
     for update in history.operations().filter(|it| it.is_update()) {

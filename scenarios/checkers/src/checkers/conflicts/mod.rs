@@ -1,31 +1,34 @@
-//! Conflicts: what goes wrong when two clients update one thing, and the store has to make one outcome of it.
+//! Checkers for conflicts, the anomalies that arise when two clients update the same object and the
+//! store must produce a single outcome.
 //!
 //! ```text
-//!   read x = v ──┐                       both based on v, both acknowledged: whatever order they are put in, one has
+//!   read x = v ──┐                       both are based on v and acknowledged: in either order, one has
 //!                ├─ write a, ok          overwritten the other without having seen it          → a lost update
 //!   read x = v ──┴─ write b, ok
 //!
-//!   write a, ok  at once with            only b is ever seen again, a by nobody                 → a discarded conflict
+//!   write a, ok  concurrent with         only b is ever seen again, and a never is             → a discarded conflict
 //!   write b, ok
 //! ```
 //!
-//! | check | it falls when | it sees |
+//! | check | it is violated when | inputs |
 //! |---|---|---|
-//! | [`no-lost-update`](lost_update) | an update was overwritten by one that was made without having seen it | history, contents |
-//! | [`no-discarded-conflict`](discarded) | of two acknowledged writes at once, one is gone without a trace | history, contents |
-//! | [`no-resurrected-delete`](resurrected) | what was deleted is back in the end | history, contents |
+//! | [`no-lost-update`](lost_update) | an update was overwritten by another that had not seen it | history, contents |
+//! | [`no-discarded-conflict`](discarded) | one of two concurrent, acknowledged writes disappears without a trace | history, contents |
+//! | [`no-resurrected-delete`](resurrected) | a deleted value is present again at the end | history, contents |
 //! | [`no-duplicated-effect`](duplicated) | an append, enqueue or addition took effect twice | history, contents |
-//! | [`no-sibling-explosion`](siblings) | a key has more siblings than so many | history, contents |
-//! | [`no-split-brain`](split_brain) | two replicas accept at once what can't both stand | history |
-//! | [`no-reused-number`](reused) | the store gave one number to two things | history |
-//! | [`no-divergent-handler`](divergent) | replicas that saw the same updates made different things of them | history, contents |
+//! | [`no-sibling-explosion`](siblings) | a key has more siblings than allowed | history, contents |
+//! | [`no-split-brain`](split_brain) | two replicas concurrently accept incompatible updates | history |
+//! | [`no-reused-number`](reused) | the store assigned the same number to two objects | history |
+//! | [`no-divergent-handler`](divergent) | replicas that saw the same updates resolved them differently | history, contents |
 //!
-//! All of them prove by [what the history proves](super). They are asked for by name, since whether they *should* hold
-//! depends on what a store promises: last-write-wins discards conflicts by design.
+//! All of these checkers rely only on [what the history proves](super). They must be requested by
+//! name, because whether they *should* hold depends on the store's guarantees. For example,
+//! last-write-wins discards conflicts by design.
 //!
-//! What a history can't show is not judged, with the reason, and never held to be well: writes of whole values show no
-//! second effect, reads that return whole values show no siblings, histories without the names of replicas show no split
-//! brain. Keys that mix objects (writes and appends to one key) are not judged either.
+//! If a history cannot reveal an anomaly, the check is reported as `NotJudged`, with the reason,
+//! and never as passed. Writes of whole values cannot reveal a duplicated effect, reads of whole
+//! values cannot reveal siblings, and histories without replica names cannot reveal split brain.
+//! Keys that mix object types, such as writes and appends to the same key, are not checked either.
 
 pub(super) mod discarded;
 pub(super) mod divergent;
@@ -42,14 +45,15 @@ use crate::history::History;
 use super::Question;
 use objects::Kind;
 
-/// Why nothing of whole values can be judged, where that is so.
+/// Returns the reason why reads of whole values cannot be matched to their writes, if there is one.
 fn why_no_reads_name_writes(question: &Question<'_>) -> Option<String> {
     let history = question.history;
     let repeated = history.first_repeated_write();
     repeated.map(|write| super::repeated(history, write))
 }
 
-/// Why nothing was judged, where the objects are of kinds that do not show it.
+/// Returns the reason why nothing was checked, when the history's object types cannot reveal the
+/// anomaly.
 fn nothing_to_judge(history: &History, kinds: &[Kind], shows: &str) -> String {
     if history.is_empty() {
         return "nothing happened".to_owned();

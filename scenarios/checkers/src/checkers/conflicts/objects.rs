@@ -1,4 +1,4 @@
-//! What kind of object each key names, and who looked at it.
+//! The kind of object that each key holds, and the observations of each key.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -6,23 +6,23 @@ use crate::checkers::holding::Holding;
 use crate::checkers::{NullRead, Question};
 use crate::history::{Function, History, KeyId, OperationId, Place, Value};
 
-/// What kind of object a key names, by the functions that clients called on it.
+/// The kind of object that a key holds, inferred from the functions that clients called on it.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub(in crate::checkers) enum Kind {
-    /// Only read.
+    /// A key that was only read.
     #[default]
     Untouched,
-    /// Whole values, written, compared and deleted.
+    /// A whole value that is written, compared and deleted.
     Whole,
     /// A list or a text that is appended to.
     List,
     /// A set of elements.
     Set,
-    /// A sum.
+    /// A counter that is added to.
     Counter,
     /// A queue.
     Queue,
-    /// Several of these: nobody can say what it is.
+    /// A key that was used as several kinds, so its kind cannot be determined.
     Mixed,
 }
 
@@ -35,7 +35,7 @@ impl Kind {
             Function::Insert(_) | Function::Remove(_) | Function::Contains(_) => Self::Set,
             Function::Add(_) => Self::Counter,
             Function::Enqueue(_) | Function::Dequeue => Self::Queue,
-            // Nobody is asked about them who would look here.
+            // The checkers that use these kinds do not apply to these functions.
             Function::Execute(_) | Function::Create(_) | Function::Acquire | Function::Release => {
                 Self::Mixed
             }
@@ -52,7 +52,7 @@ impl Kind {
     }
 }
 
-/// By key: its kind.
+/// Returns the kind of each key, indexed by key.
 pub(in crate::checkers) fn kinds(history: &History) -> Vec<Kind> {
     let mut kinds = vec![Kind::default(); history.key_count()];
     for operation in history.operations() {
@@ -62,29 +62,31 @@ pub(in crate::checkers) fn kinds(history: &History) -> Vec<Kind> {
     kinds
 }
 
-/// Who looked.
+/// The source of an observation.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::checkers) enum Eye<'a> {
-    /// A read.
+    /// A read operation.
     Read(OperationId),
-    /// The replicas that hold this value in the end.
+    /// The replicas that hold this value at the end of the run.
     End(Holding<'a>),
 }
 
-/// What somebody saw of a key.
+/// An observation of a key's value.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::checkers) struct Look<'a> {
     pub(in crate::checkers) eye: Eye<'a>,
-    /// Nothing, where the key was absent.
+    /// The observed value, or `None` if the key was absent.
     pub(in crate::checkers) value: Option<&'a Value>,
-    /// Where it began. What had surely taken effect before should be seen.
+    /// The position at which the observation began. Updates that had definitely taken effect by
+    /// then should be visible.
     pub(in crate::checkers) began: Place,
-    /// Where it ended. Only what was invoked before can be seen.
+    /// The position at which the observation ended. Only updates invoked before then can be
+    /// visible.
     pub(in crate::checkers) ended: Place,
 }
 
 impl Look<'_> {
-    /// The read, where it was one.
+    /// Returns the read that made the observation, if it was a read.
     pub(in crate::checkers) fn read(&self) -> Option<OperationId> {
         match self.eye {
             Eye::Read(read) => Some(read),
@@ -93,7 +95,8 @@ impl Look<'_> {
     }
 }
 
-/// By key: all looks at it, reads in order of invocation and then each distinct final value.
+/// Returns the observations of each key, indexed by key. Reads come first in order of invocation,
+/// followed by each distinct final value.
 pub(in crate::checkers) fn looks<'a>(question: &Question<'a>) -> Vec<Vec<Look<'a>>> {
     let history = question.history;
     let mut looks: Vec<Vec<Look<'a>>> = vec![Vec::new(); history.key_count()];
@@ -128,8 +131,8 @@ pub(in crate::checkers) fn looks<'a>(question: &Question<'a>) -> Vec<Vec<Look<'a
     looks
 }
 
-/// The writes that a value of a key shows: the one that wrote it or, where nobody wrote it and it is a list, those of its
-/// elements (siblings).
+/// Returns the writes that a key's value reflects. This is the write of the value itself or, for a
+/// list of siblings that was never written as a whole, the writes of its elements.
 pub(in crate::checkers) fn shown(
     history: &History,
     key: KeyId,
@@ -147,8 +150,8 @@ pub(in crate::checkers) fn shown(
         .collect()
 }
 
-/// How often each element stands in a list, or in a text that was appended to. `Err` where a text can be taken apart in
-/// several ways, or in none.
+/// Counts the occurrences of each element in a list, or in a text built by appends. Returns an
+/// error unless a text can be split into known elements in exactly one way.
 pub(in crate::checkers) fn elements(
     value: Option<&Value>,
     known: &BTreeSet<&Value>,
@@ -171,7 +174,8 @@ pub(in crate::checkers) fn elements(
     Ok(counts)
 }
 
-/// The parts that a text was put together from. O(bytes × different lengths of parts × log parts).
+/// Splits a text into the parts from which it was built. Takes O(bytes × distinct part lengths ×
+/// log parts) time.
 fn take_apart<'t>(text: &'t str, known: &BTreeSet<&Value>) -> Result<Vec<&'t str>, String> {
     let parts: BTreeSet<&str> = known.iter().filter_map(|it| it.as_text()).collect();
     let lengths: BTreeSet<usize> = parts
@@ -179,7 +183,8 @@ fn take_apart<'t>(text: &'t str, known: &BTreeSet<&Value>) -> Result<Vec<&'t str
         .map(|it| it.len())
         .filter(|it| *it > 0)
         .collect();
-    // By byte: in how many ways the text up to there can be taken apart (2: or more), and how long the last part is.
+    // For each prefix of the text, this holds the number of ways to split it (capped at 2) and the
+    // length of the last part.
     let mut ways: Vec<(u8, usize)> = vec![(0, 0); text.len() + 1];
     ways[0] = (1, 0);
     for end in 1..=text.len() {

@@ -1,16 +1,21 @@
-//! **No resurrected delete**: what was deleted does not come back.
+//! **No resurrected delete**: deleted data does not reappear.
 //!
-//! A value is *resurrected* when a replica holds it in the end although an acknowledged delete of its key surely came
-//! after its write, and nothing wrote it again. The same for an element of a set, with inserts and removals. The usual
-//! ways to it: a tombstone that was dropped before all replicas had it (Cassandra's grace period; Bitcask's and LSM
-//! trees' merges), a merge that takes an absent key for one that is not known yet (DDIA chapter 5: siblings need
-//! tombstones), a backup that was restored.
+//! A value is *resurrected* if a replica holds it at the end, although an acknowledged delete of
+//! its key definitely followed its write and it was not written again. The same applies to a set's
+//! elements, with insertions and removals. There are three common causes:
+//! - A tombstone is dropped before all replicas have it, as with Cassandra's grace period or the
+//!   merges of Bitcask and LSM trees.
+//! - A merge mistakes an absent key for one that it has not seen yet (DDIA chapter 5 explains why
+//!   siblings need tombstones).
+//! - A backup is restored.
 //!
-//! This check goes by real time, as a user does, even in an add-wins set. There a removal that had not seen an insertion is durable
-//! by the set's rule, and yet the element comes back.
+//! This check uses real-time order, as a user would, even for an add-wins set. In such a set, a
+//! removal that had not seen an insertion counts as durable under the set's rule, even though the
+//! element reappears.
 //!
-//! While a run goes on, a read that finds a deleted value is only stale; it takes the final contents to tell. Where
-//! somebody had found the key absent in between, the story says so. O(n + replicas × keys × deletes of the key).
+//! During a run, a read that finds a deleted value is merely stale, so only the final contents can
+//! show a resurrection. If a read found the key absent in between, the violation report mentions
+//! that read. The check takes O(n + replicas × keys × deletes of the key) time.
 
 use crate::history::{Function, History, Operation, OperationId, Value};
 
@@ -20,7 +25,7 @@ use super::super::{Question, Ruling, Unsupported, Witness};
 use super::objects::{Eye, Kind, Look, kinds, looks};
 use super::{nothing_to_judge, why_no_reads_name_writes};
 
-/// See the [module](self).
+/// Checks that no deleted data has reappeared. See the [module](self).
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let state = match question.contents() {
@@ -67,7 +72,8 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     Ok(Ruling::from_witnesses(witnesses, 0))
 }
 
-/// The last write of what is held (or of one of its siblings), and the delete that came after.
+/// Returns the last write of the stored value (or of one of its siblings), and the delete that
+/// followed that write.
 fn of_whole_value(
     history: &History,
     updates: &[&Operation],
@@ -89,7 +95,8 @@ fn of_whole_value(
         .find_map(|write| Some((write, after(write)?)))
 }
 
-/// An element that is held, its last insertion and the removal after it.
+/// Finds an element that is still in the set although it was removed, and returns its last
+/// insertion and the removal that followed.
 fn of_set(
     history: &History,
     updates: &[&Operation],
@@ -122,7 +129,7 @@ fn told(
 ) -> Witness {
     let history = question.history;
     let (writer, deleter) = (history.operation(write), history.operation(delete));
-    // Somebody who had seen it gone.
+    // Look for a read that found the key absent after the delete.
     let gone = looks.iter().find_map(|look| match look.eye {
         Eye::Read(read) if look.value.is_none() && look.began > history.invoked(delete) => {
             Some(read)

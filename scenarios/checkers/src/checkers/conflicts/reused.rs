@@ -1,11 +1,14 @@
-//! **No reused number**: what a store names by a number of its own choice is the only one of that name, for all time.
+//! **No reused number**: a store never assigns the same generated number twice.
 //!
-//! Whoever gets such a number (`AUTO_INCREMENT`, a serial, a sequential node) writes it down elsewhere: in a cache, in another database,
-//! in a letter. When a store gives it once more, all that was kept under it belongs to the wrong one. The usual way to it: an
-//! acknowledged creation is lost in a failover, and the next leader counts on from what it has (GitHub, September 2012).
+//! A client that receives such a number (from `AUTO_INCREMENT`, a serial column or a sequential
+//! node) records it elsewhere, such as in a cache, another database or a letter. If the store
+//! assigns the number again, everything recorded under it refers to the wrong object. Typically, an
+//! acknowledged creation is lost in a failover and the new leader continues counting from its own
+//! state (GitHub, September 2012).
 //!
-//! By the history alone: two acknowledged creations under one key that returned one number. Which of the two was lost, and whether any was,
-//! is not asked. O(n log n).
+//! The check uses only the history. It looks for two acknowledged creations under the same key that
+//! returned the same number, and does not consider whether either was lost. It takes O(n log n)
+//! time.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +17,7 @@ use crate::history::{Function, Operation, OperationId};
 use super::super::story::{object, quote_option, tell};
 use super::super::{Question, Ruling, Unsupported, Witness};
 
-/// See the [module](self).
+/// Checks that no generated number was assigned twice. See the [module](self).
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let is_creation = |function: &Function| matches!(function, Function::Create(_));

@@ -1,12 +1,13 @@
-//! **No sibling explosion**: no key has more siblings than so many.
+//! **No sibling explosion**: no key has more than a given number of siblings.
 //!
-//! A store that keeps the outcomes of concurrent writes side by side returns a list of them, and trusts that some client
-//! merges it. Where contexts are lost, or one version vector stands for many clients, siblings only grow (Preguiça et
-//! al., Dotted Version Vectors, 2012). Riak warns of 25 siblings of a key and refuses a write at 100; this bound is 100
-//! unless another is asked for.
+//! A store that keeps all concurrent writes returns them as a list, and relies on a client to merge
+//! them. If contexts are lost, or many clients share one version vector, the number of siblings
+//! keeps growing (Preguiça et al., Dotted Version Vectors, 2012). Riak warns at 25 siblings per key
+//! and rejects writes at 100. The default bound here is also 100.
 //!
-//! *Siblings* are the elements of a list that a look shows and that nobody wrote as a whole, at a key of whole values.
-//! Judged by reads and, where somebody looked, by the final contents. O(looks × siblings).
+//! *Siblings* are the elements of a list that is observed at a whole-value key but was never
+//! written as a whole. The check uses reads and, if they are available, the final contents. It
+//! takes O(observations × siblings) time.
 
 use crate::history::{KeyId, OperationId};
 
@@ -15,13 +16,13 @@ use super::super::{Question, Ruling, Unsupported, Witness};
 use super::nothing_to_judge;
 use super::objects::{Eye, Kind, kinds, looks};
 
-/// How many siblings a key may have, unless another bound is asked for: what Riak refuses.
+/// The default maximum number of siblings per key, which is the limit at which Riak rejects writes.
 const SIBLINGS_MAX: u64 = 100;
 
-/// So many of the writes behind the siblings are told.
+/// The maximum number of sibling writes that a witness lists.
 const TOLD_MAX: usize = 4;
 
-/// See the [module](self).
+/// Checks that no key has too many siblings. See the [module](self).
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let most = question.setting.terms.siblings.unwrap_or(SIBLINGS_MAX);

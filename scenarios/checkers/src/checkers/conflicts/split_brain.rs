@@ -1,16 +1,18 @@
-//! **No split brain**: at no time do two replicas accept what can't both stand.
+//! **No split brain**: two replicas never accept incompatible updates at the same time.
 //!
-//! In a store with one leader at a time, whoever acknowledges an update rules over it. Two replicas that both do are no
-//! harm by themselves (one may have handed over to the other). They are two brains when
-//! - both acknowledged a [read-modify-write](super::lost_update) made from the same version, and neither surely came
-//!   first: a leader that knew of the one would have refused the other; or
-//! - one acknowledged an update, the other afterwards acknowledged an update of its own, and then answered a read of the
-//!   first update's key with something that was surely there before it: it goes on ruling, without what the other had
-//!   accepted.
+//! In a store with one leader at a time, a replica that acknowledges an update is acting as leader.
+//! It is not in itself a problem if two replicas do so, because one may have handed over to the
+//! other. They form a split brain in either of these cases:
+//! - Both acknowledged a [read-modify-write](super::lost_update) based on the same version, and
+//!   neither definitely came first. A leader that knew of one would have rejected the other.
+//! - One replica acknowledged an update. The other later acknowledged an update of its own, and
+//!   then answered a read of the first update's key with a value that is definitely older. The
+//!   second replica is thus acting as leader without the first replica's update.
 //!
-//! By the history alone, by the names of the replicas that answered. It is taken that who acknowledges is who accepted:
-//! don't ask it of a store whose replicas forward updates, or accept them together (multi-leader, leaderless). Not judged
-//! where the history names no replicas. O(n log n × replicas).
+//! The check uses only the history and the names of the replicas that responded, and is undecided
+//! if the history names no replicas. It assumes that the replica that acknowledges an update also
+//! accepted it. Do not use it for a store whose replicas forward updates or accept them
+//! concurrently (multi-leader or leaderless). It takes O(n log n × replicas) time.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,7 +25,7 @@ use super::lost_update::{Base, ReadModifyWrite, from_one_version, read_modify_wr
 use super::objects::kinds;
 use super::why_no_reads_name_writes;
 
-/// See the [module](self).
+/// Checks that the history shows no split brain. See the [module](self).
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let acknowledged = history
@@ -55,7 +57,7 @@ fn replica_of(history: &History, id: OperationId) -> Option<&Arc<str>> {
     history.operation(id).completed.as_ref()?.replica.as_ref()
 }
 
-/// Read-modify-writes from one version that two replicas accepted.
+/// Finds read-modify-writes that were based on the same version and accepted by different replicas.
 fn both_accepted(question: &Question<'_>) -> Vec<Witness> {
     let history = question.history;
     let mut firsts: BTreeMap<(KeyId, Base), Vec<ReadModifyWrite>> = BTreeMap::new();
@@ -102,19 +104,21 @@ fn two_accepted(history: &History, one: ReadModifyWrite, other: ReadModifyWrite)
 #[derive(Clone, Copy, Debug)]
 struct Accepted {
     effective: Place,
-    /// Of those of this replica and key up to this one, the one that was invoked last.
+    /// The most recently invoked update among this replica's updates of this key so far.
     newest: OperationId,
 }
 
-/// Reads at a replica that goes on accepting updates without what another had accepted.
+/// Finds reads at a replica that keeps accepting updates although it lacks an update that another
+/// replica accepted.
 fn goes_on_ruling(question: &Question<'_>, names: &[&Arc<str>]) -> Vec<Witness> {
     let history = question.history;
     let number = |id| replica_of(history, id).and_then(|it| names.binary_search(&it).ok());
     let mut accepted: BTreeMap<(KeyId, usize), Vec<Accepted>> = BTreeMap::new();
     let mut deleted = vec![false; history.key_count()];
-    // By replica: of its updates that had been acknowledged so far, the one that was invoked last.
+    // For each replica, this holds the most recently invoked update that the replica has
+    // acknowledged so far.
     let mut own: Vec<Option<OperationId>> = vec![None; names.len()];
-    // By read under way: the same, as it began.
+    // For each read in progress, this holds a copy of `own` from when the read began.
     let mut open: BTreeMap<OperationId, Vec<Option<OperationId>>> = BTreeMap::new();
     let mut witnesses = Vec::new();
     for place in (0..history.len() as u32).map(Place) {
@@ -169,18 +173,18 @@ fn goes_on_ruling(question: &Question<'_>, names: &[&Arc<str>]) -> Vec<Witness> 
     witnesses
 }
 
-/// A read at a replica that rules.
+/// A read at a replica that is acting as leader.
 struct Read {
     read: OperationId,
-    /// What it showed; `None`: what was there at first.
+    /// The write that the read returned, or `None` for the initial value.
     shows: Option<OperationId>,
-    /// The replica's own update, acknowledged before the read began.
+    /// The replica's own update, which was acknowledged before the read began.
     ruled: OperationId,
 }
 
 impl Read {
-    /// What another replica had accepted before this one's own update was invoked, and what was surely newer than what
-    /// the read showed.
+    /// Returns an update that another replica accepted before this replica's own update was
+    /// invoked, and that is definitely newer than the read's result.
     fn missed(&self, history: &History, accepted: &[Accepted]) -> Option<OperationId> {
         let began = history.invoked(self.ruled);
         let before = accepted.partition_point(|it| it.effective < began);

@@ -1,4 +1,4 @@
-//! Durability of what is added to: lists, sets, queues and counters.
+//! Durability of objects that accumulate updates: lists, sets, queues and counters.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -9,10 +9,11 @@ use crate::history::{Function, History, Operation, OperationId, Value};
 
 use super::{Held, Wrong, acknowledged, phantom, sets};
 
-/// No more updates are told than this.
+/// The maximum number of updates that a witness lists.
 const TOLD_MAX: usize = 6;
 
-/// What is wrong with what a replica holds for a key; `Err` where nobody can tell.
+/// Returns the violation in a replica's value for a key, if there is one. Returns an error if this
+/// cannot be determined.
 pub(super) fn judge(
     question: &Question<'_>,
     kind: Kind,
@@ -46,7 +47,7 @@ pub(super) fn judge(
     Ok(lost.map(|lost| missing(history, lost, held)))
 }
 
-/// By element: the updates that bring it, whatever became of them.
+/// Maps each element to the updates that add it, regardless of their outcomes.
 fn brought<'a>(updates: &[&'a Operation]) -> BTreeMap<&'a Value, Vec<OperationId>> {
     let mut brought: BTreeMap<&Value, Vec<OperationId>> = BTreeMap::new();
     for update in updates {
@@ -57,7 +58,7 @@ fn brought<'a>(updates: &[&'a Operation]) -> BTreeMap<&'a Value, Vec<OperationId
     brought
 }
 
-/// What an update adds.
+/// Returns the element that an update adds.
 fn element(operation: &Operation) -> Option<&Value> {
     match &operation.function {
         Function::Append(it) | Function::Insert(it) | Function::Enqueue(it) => Some(it),
@@ -65,7 +66,8 @@ fn element(operation: &Operation) -> Option<&Value> {
     }
 }
 
-/// An acknowledged element that is neither there nor was handed out. Each dequeue of which nobody knows may have taken one.
+/// Finds an acknowledged enqueue whose element is neither present nor dequeued. Each dequeue with
+/// an unknown outcome may account for one such element.
 fn lost_of_queue<'a>(
     updates: &'a [&'a Operation],
     there: &BTreeMap<Value, u64>,
@@ -130,7 +132,8 @@ fn missing(history: &History, lost: &Operation, held: &Held<'_>) -> Wrong {
     ))
 }
 
-/// The sum must be one that some of the unknown additions explain.
+/// Checks that a counter's sum can be explained by the acknowledged additions and some of the
+/// additions with an unknown outcome.
 fn counter(
     question: &Question<'_>,
     updates: &[&Operation],

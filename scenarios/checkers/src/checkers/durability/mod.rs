@@ -1,26 +1,30 @@
-//! **Durability of acknowledged updates**: what was acknowledged is there in the end, unless something newer took its
-//! place; and what was refused is not.
+//! **Durability of acknowledged updates**: every acknowledged update is present at the end unless a
+//! newer update replaced it, and no rejected update is present.
 //!
-//! Judged by the history and the [final contents](super::FinalState), by [what the history proves](super). For each key
-//! that was used or is held:
-//! - an acknowledged update that is not there, and that nothing newer can have replaced, is *lost*;
-//! - what is there and nobody wrote, or only somebody whose update was refused, is a *phantom*.
+//! The check uses the history and the [final contents](super::FinalState), and relies only on [what
+//! the history proves](super). For each key that was used or is stored:
+//! - An acknowledged update is *lost* if it is missing and no newer update can have replaced it.
+//! - A stored value is a *phantom* if it was never written, or was written only by a rejected
+//!   update.
 //!
 //! | object | lost | phantom |
 //! |---|---|---|
-//! | a whole value | it is absent, and no delete can come after an acknowledged update; or its write (those of all siblings) surely comes before one | nobody wrote it, or its write failed |
-//! | a list | an acknowledged append is not in it | an element that nobody appended |
-//! | a set | an acknowledged insertion is not in it, and no removal can come after; an acknowledged removal is undone; see [`sets`] for those that merge | an element that nobody inserted |
-//! | a queue | more acknowledged elements are neither there nor handed out than dequeues have an unknown outcome | an element that nobody enqueued |
-//! | a counter | the sum is out of what was acknowledged and what may have happened, on either side | the same |
+//! | a whole value | it is absent although no delete can follow an acknowledged update; or its write (or the writes of all siblings) definitely precedes an acknowledged update | it was never written, or its write failed |
+//! | a list | an acknowledged append is missing | an element that was never appended |
+//! | a set | an acknowledged insertion is missing although no removal can follow it; or an acknowledged removal is undone (see [`sets`] for sets that merge) | an element that was never inserted |
+//! | a queue | the acknowledged elements that are neither present nor dequeued outnumber the dequeues with an unknown outcome | an element that was never enqueued |
+//! | a counter | the sum is above or below the range that the acknowledged and possible additions allow | the same |
 //!
-//! **The level.** An acknowledgement is worth what it promises. By default an update must be on `all` live replicas once
-//! replication has come to rest; on the [terms](super::Level) `majority` or `any` it is lost only where more of them lack
-//! it. A phantom is one wherever it is. A lost update or a phantom counts once, however many replicas it affects.
+//! **The level.** An acknowledged update is checked only against the level of durability that was
+//! promised. By default, an update must be on `all` live replicas once replication has settled.
+//! With the [levels](super::Level) `majority` and `any`, an update counts as lost only if it is on
+//! fewer replicas than the level requires. A phantom on any replica is a violation. A lost update
+//! or a phantom counts once, however many replicas it affects.
 //!
-//! Not judged while replication goes on. O(operations + replicas × keys × log). The contents show one state only: an
-//! update that was lost and then overwritten leaves no mark in them. That it was absent for a while and came back is no
-//! loss; [`durability-throughout`](throughout) forbids it.
+//! The check is undecided while replication is in progress, and takes O(operations + replicas ×
+//! keys × log) time. The final contents show only one state, so an update that was lost and then
+//! overwritten goes undetected. An update that was temporarily absent does not count as lost,
+//! although [`durability-throughout`](throughout) forbids that too.
 
 mod elements;
 mod sets;
@@ -45,15 +49,15 @@ struct Held<'a> {
     at: Instant,
 }
 
-/// What is wrong with it.
+/// A durability violation in a final value.
 enum Wrong {
     /// An update is missing.
     Lost(Witness),
-    /// Something is there that should not be.
+    /// A value is present that should not be.
     Phantom(Witness),
 }
 
-/// See the [module](self).
+/// Checks that the acknowledged updates are durable. See the [module](self).
 pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let state = match question.contents() {
@@ -83,7 +87,7 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
                 let value = held.holding.value;
                 let is_initial = value.is_some()
                     && setting.may_be_initial(history, history.find_key(key), value);
-                // What was there at first is older than any update.
+                // The initial value is older than any update.
                 Ok(whole::judge(history, *facts, held, is_initial))
             }
             Kind::Mixed => Err(format!("{} mixes objects of several kinds", shorten(key))),
@@ -125,7 +129,8 @@ pub(super) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     }
 }
 
-/// The witness of a loss, with the level that was promised where it is not the usual one.
+/// Adds the promised durability level to the witness for a lost update, unless that level is the
+/// default.
 fn promised(mut witness: Witness, level: Level) -> Witness {
     let on = match level {
         Level::All => return witness,
@@ -203,7 +208,7 @@ fn phantom(
     Wrong::Phantom(Witness::new(history, operations, held.at, summary, story))
 }
 
-/// All acknowledged updates of some, in order of invocation.
+/// Returns the acknowledged updates among `updates`, in order of invocation.
 fn acknowledged<'a>(updates: &'a [&'a Operation]) -> impl Iterator<Item = &'a Operation> {
     updates.iter().copied().filter(|it| it.is_ok())
 }

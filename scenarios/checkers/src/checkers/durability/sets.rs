@@ -1,23 +1,27 @@
-//! Durability of sets: an acknowledged insertion or removal stays in effect unless an opposite update overrides it.
+//! Durability of sets. An acknowledged insertion or removal must stay in effect unless an opposite
+//! update overrides it.
 //!
-//! By default an update overrides those that may have come before it in real time. A set that [merges](SetMerge) orders updates by
-//! what they have *seen*. In an add-wins set, a removal deletes only the insertions that it has seen, so an insertion that was made
-//! earlier at another replica can survive. A remove-wins set is the mirror image.
+//! By default, an update overrides any update that may have preceded it in real time. A set that
+//! [merges](SetMerge) instead orders updates by what they have *seen*. In an add-wins set, a
+//! removal deletes only the insertions that it has seen, so an earlier insertion at another replica
+//! can survive. A remove-wins set is the mirror image.
 //!
-//! The history shows that an update has seen an earlier one if
-//! - the same replica acknowledged both, or the same session made both; or
-//! - a read at that replica, or by that session, had returned the element, and only that insertion can have supplied it.
+//! The history shows that an update has seen an earlier update in either of these cases:
+//! - The same replica acknowledged both, or the same session made both.
+//! - A read at that replica or by that session had returned the element, and only that insertion
+//!   can have supplied it.
 //!
-//! Without such evidence the two updates may have been concurrent, and the merge rule may decide, provided that all replicas decided
-//! alike. An update that the rule favours is checked by real time, as in any set.
+//! Without such evidence, the two updates may have been concurrent. The merge rule may then decide,
+//! provided that all replicas reached the same result. An update that the rule favours is checked
+//! against real time, as in any other set.
 
 use std::collections::BTreeMap;
 
 use super::{Held, acknowledged};
 use crate::history::{Function, History, Operation, SetMerge, Value};
 
-/// An acknowledged insertion whose element is missing from `there`, or an acknowledged removal whose element is in it, for no legal
-/// reason.
+/// Finds an acknowledged insertion whose element is missing from `there`, or an acknowledged
+/// removal whose element is still in `there`. Cases that have a valid explanation are ignored.
 pub(super) fn lost_update<'a>(
     history: &History,
     updates: &'a [&'a Operation],
@@ -46,7 +50,8 @@ pub(super) fn lost_update<'a>(
     })
 }
 
-/// Whether the set's merge rule lets an earlier update override `update`. `of_element` are all updates of its element.
+/// Returns whether the set's merge rule lets an earlier update override `update`. `of_element`
+/// lists all updates of the same element.
 fn may_lose_merge(history: &History, update: &Operation, of_element: &[&Operation]) -> bool {
     let (same, opposite): (Vec<&Operation>, Vec<&Operation>) = of_element
         .iter()
@@ -69,13 +74,14 @@ fn may_lose_merge(history: &History, update: &Operation, of_element: &[&Operatio
     }
 }
 
-/// Whether two operations belong to one session or were answered by one replica.
+/// Returns whether two operations belong to the same session or were answered by the same replica.
 fn share_a_view(one: &Operation, other: &Operation) -> bool {
     let replica = |it: &Operation| it.completed.as_ref()?.replica.clone();
     one.session == other.session || replica(one).is_some_and(|it| Some(it) == replica(other))
 }
 
-/// Whether a read that shares a view with `later` had shown `insertion`, one of the element's `insertions`, before `later` began.
+/// Returns whether, before `later` began, a read in the same session or at the same replica had
+/// returned the element from `insertion`. `insertions` lists all insertions of the element.
 fn was_read_before(
     history: &History,
     insertion: &Operation,
@@ -85,7 +91,8 @@ fn was_read_before(
     let Function::Insert(element) = &insertion.function else {
         return false;
     };
-    // Once another insertion has begun, a read does not say which of them it shows.
+    // Once another insertion has begun, a read no longer shows which insertion supplied the
+    // element.
     let other = insertions.iter().find(|it| it.id != insertion.id);
     let until = history.invoked(other.map_or(later.id, |it| it.id.min(later.id)));
     history
@@ -102,7 +109,8 @@ fn was_read_before(
         })
 }
 
-/// Whether the element is on all replicas or on none.
+/// Returns whether the replicas agree on the element, meaning that either all of them have it or
+/// none does.
 fn replicas_agree(held: &Held<'_>, element: &Value) -> bool {
     let is_here = contains(held.holding.value, element);
     held.all

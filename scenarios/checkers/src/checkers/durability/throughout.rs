@@ -1,15 +1,21 @@
-//! **Durability throughout**: what was acknowledged is there at every look from then on, not only in the end.
+//! **Durability throughout**: an acknowledged update is visible to every later read, not only at
+//! the end.
 //!
-//! An acknowledged update that some read misses and that is there in the end was not lost, but *stale*: absent for a
-//! while, and back. Durability forgives that; whoever promises that an acknowledged update can be read (Jepsen's
-//! `set-full` checker calls it stale when it is not) does not.
+//! If a read misses an acknowledged update that is present at the end, the update was not lost, but
+//! the read was *stale*. Plain durability allows this. This checker is for systems that promise
+//! that an acknowledged update can always be read. Jepsen's `set-full` checker also reports such
+//! cases as stale.
 //!
-//! Of whole values, a read is accused that was passed by an update which had surely taken effect before it began: what
-//! [staleness](crate::measures::staleness) measures, with no version and no time allowed. Of lists and sets, a read that
-//! began after an acknowledged append or insertion and does not show it, though nothing can have undone it. What a read
-//! shows whose write was refused is a phantom, here as in the end. Queues are not read, and counters show no updates.
+//! For whole values, a read is a violation if its result had definitely been replaced before the
+//! read began. This is what [staleness](crate::measures::staleness) measures, with a tolerance of
+//! zero versions and zero time. For lists and sets, a read is a violation if it misses an append or
+//! insertion that was acknowledged before it began and cannot have been undone. A value whose write
+//! was rejected is a phantom in a read, just as in the final contents. Queues are not checked
+//! because they are not read, and neither are counters because they do not reveal individual
+//! updates.
 //!
-//! By the history alone. O(n log n) for whole values, for lists and sets reads × updates of the key.
+//! The check uses only the history. It takes O(n log n) time for whole values, and O(reads ×
+//! updates of the key) for lists and sets.
 
 use std::collections::BTreeSet;
 
@@ -22,7 +28,7 @@ use crate::checkers::{Order, Question, Ruling, Unsupported, Witness};
 use crate::history::{Function, Operation, Source, Value};
 use crate::measures::{Behind, each_read};
 
-/// See the [module](self).
+/// Checks that every read reflects all earlier acknowledged updates. See the [module](self).
 pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let (history, setting) = (question.history, question.setting);
     if setting.order == Order::Session {
@@ -73,7 +79,7 @@ pub(in crate::checkers) fn check(question: &Question<'_>) -> Result<Ruling, Unsu
     }
 }
 
-/// Reads of whole values whose write was refused.
+/// Finds reads that returned a whole value whose write was rejected.
 fn phantoms(question: &Question<'_>) -> Vec<Witness> {
     let history = question.history;
     let reads = history
@@ -129,7 +135,7 @@ fn absent(question: &Question<'_>, missed: &Operation, read: &Operation) -> Witn
     Witness::new(history, operations, at, summary, story)
 }
 
-/// Reads of a list or a set that lack what must be in it.
+/// Finds reads of a list or a set that lack a required element.
 fn of_elements(
     question: &Question<'_>,
     kind: Kind,
@@ -152,7 +158,7 @@ fn of_elements(
         if let Some(strange) = there.keys().find(|it| !known.contains(it)) {
             return Err(format!("{} was never added", quote(strange)));
         }
-        // What may have taken it away again: a removal that began before the read ended.
+        // Any removal that began before the read ended may have removed the element again.
         let may_be_gone = |update: &Operation, element: &Value| {
             kind == Kind::Set
                 && updates.iter().any(|it| {

@@ -1,4 +1,4 @@
-//! Durability of whole values: written, compared and deleted.
+//! Durability of whole values, which are written, compared and deleted.
 
 use std::collections::BTreeMap;
 
@@ -7,16 +7,16 @@ use crate::history::{Completion, History, KeyId, Operation, OperationId, Place, 
 
 use super::{FinalState, Held, Wrong, lost_update, phantom};
 
-/// What the history says of one key.
+/// The facts that the history establishes about one key.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct KeyFacts {
-    /// The acknowledged update that was invoked last.
+    /// The most recently invoked acknowledged update.
     floor: Option<OperationId>,
-    /// The latest place at which a delete may have taken effect.
+    /// The latest position at which a delete may have taken effect.
     deleted: Option<Place>,
 }
 
-/// By key that was used or is held, in order of names.
+/// Returns the facts about each key that was used or is stored, sorted by name.
 pub(super) fn gather<'a>(
     history: &'a History,
     state: &'a FinalState,
@@ -41,7 +41,8 @@ pub(super) fn gather<'a>(
     keys
 }
 
-/// `None` for an operation that failed; the end of the history and beyond for one whose outcome is unknown.
+/// Returns the latest position at which an operation may take effect, or `None` if it failed. If
+/// its outcome is unknown, this is the end of the history.
 fn may_take_effect_until(history: &History, operation: &Operation) -> Option<Place> {
     match operation.completion() {
         Some(Completion::Fail(_)) => None,
@@ -50,7 +51,7 @@ fn may_take_effect_until(history: &History, operation: &Operation) -> Option<Pla
     }
 }
 
-/// What is wrong with what a replica holds for a key, if anything is.
+/// Returns the violation in a replica's value for a key, if there is one.
 pub(super) fn judge(
     history: &History,
     facts: KeyFacts,
@@ -73,7 +74,7 @@ pub(super) fn judge(
         return Some(wrong);
     }
     let floor = facts.floor?;
-    // Siblings stand side by side: the newest of them counts.
+    // With several siblings, the newest one counts.
     let older = writes.iter().copied().max()?;
     let all_older = writes.iter().all(|it| history.surely_before(*it, floor));
     all_older.then(|| lost_update(history, floor, Some(older), held))
@@ -99,7 +100,8 @@ fn find_phantom(
     if is_written(value) {
         return None;
     }
-    // A list that nobody wrote is one of siblings, and somebody wrote each of them.
+    // A list that was never written as a whole consists of siblings, each of which must have been
+    // written.
     let siblings = value.as_list().filter(|it| !it.is_empty());
     let nobodys = match siblings {
         Some(siblings) => siblings.iter().find(|it| !is_written(it))?,

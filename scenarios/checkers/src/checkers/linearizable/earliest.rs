@@ -1,20 +1,23 @@
-//! The earliest fall among many keys.
+//! The search for the earliest violation among many keys.
 //!
-//! Each key is judged by itself, and one of them may cost more than all the others together. Two rules keep that one from
-//! standing in the way of a verdict that the others give at once.
+//! Each key is checked separately, and one key may cost more than all the others together. Two
+//! rules prevent such a key from blocking a verdict that the other keys would give immediately.
 //!
-//! **Shares.** Each key gets a few states at first, which is enough for most. Those that are left get [`GROWTH`] times as
-//! many in the next round, and so on until their shares are all that the budget has. A search that ends at its share is
-//! begun again in the next round and is not charged, so whatever the budget allows for in one go is still decided.
+//! **Shares.** Each key starts with a small share of the state budget, which is enough for most
+//! keys. In each further round, undecided keys get [`GROWTH`] times as many states, until their
+//! shares use up the whole budget. A search that exhausts its share is not charged to the budget
+//! and is restarted in the next round. Any history that could be decided within the budget in a
+//! single pass is therefore still decided.
 //!
-//! **Prefixes.** Linearizability is prefix-closed (Herlihy and Wing 1990, section 2): what falls in the beginning of a
-//! history falls in the whole of it. So once a key fell, what ended later in the other keys can't be the first thing that
-//! went wrong, and they are searched only up to there.
+//! **Prefixes.** Linearizability is prefix-closed (Herlihy and Wing 1990, section 2), so a
+//! violation in a prefix of a history is a violation of the whole history. Once one key has a
+//! violation, operations on other keys that ended later cannot be the first violation. The other
+//! keys are therefore searched only up to that point.
 //!
 //! ```text
-//!   a   ├─┤ ├──┤ ├──✗                      falls here …
+//!   a   ├─┤ ├──┤ ├──✗                      is violated here …
 //!   b   ├──┤   ├──┤ ├─┤ ├───┤ ├──┤         decided in the first round: holds
-//!   c   ├───┤ ├──┤  ┊ ├────┤ ├─────┤       … so that the hard part of c is never searched
+//!   c   ├───┤ ├──┤  ┊ ├────┤ ├─────┤       … so the hard part of c is never searched
 //! ```
 
 use crate::history::{OperationId, Place};
@@ -22,24 +25,27 @@ use crate::history::{OperationId, Place};
 use super::explain::{Looks, find_culprit};
 use super::judge::{Decision, Judge, Kept, Precedence};
 
-/// What each key gets in the first round, or twice as many states as it has operations if that is more: easy keys need
-/// about one for each.
+/// The minimum number of states that each key gets in the first round. A key gets two states per
+/// operation if that is more, because easy keys need about one per operation.
 const FIRST_STATES: u64 = 4_096;
-/// By how much shares grow. What is begun again costs less than a tenth of the last share.
+/// The factor by which each key's share of the budget grows per round. The repeated work costs less
+/// than a tenth of the last share.
 const GROWTH: u64 = 16;
 
-/// What is known of the keys of a history.
+/// The violations found among the keys of a history.
 #[derive(Debug, Default)]
 pub(super) struct Falls {
-    /// The key that fell first, and the operation at whose end it did.
+    /// The key with the earliest violation, and the operation whose completion caused it.
     pub(super) first: Option<(usize, OperationId)>,
-    /// How many keys are known to fall. Those that could not be searched beyond the first fall are not counted.
+    /// The number of keys that are known to have a violation. Keys that were not searched beyond
+    /// the earliest violation are not counted.
     pub(super) count: u64,
-    /// Why nobody can say whether a key falls, or whether it falls earlier.
+    /// The reason, if any, why a violation or an earlier violation could not be ruled out for some
+    /// key.
     pub(super) unclear: Option<String>,
 }
 
-/// Judges each key, as far as it takes to know which one falls first.
+/// Checks each key as far as is needed to find the earliest violation.
 pub(super) fn find(judge: &mut Judge<'_>, keys: &[&Kept]) -> Falls {
     let mut search = Shared {
         judge,
@@ -57,7 +63,8 @@ pub(super) fn find(judge: &mut Judge<'_>, keys: &[&Kept]) -> Falls {
         };
         pending = search.round(pending, share);
         if share >= equal_share {
-            // Nobody can get more without taking it from others. So whoever comes first gets everything.
+            // No share can grow without shrinking the others, so offer the whole remaining budget
+            // to each key in turn.
             if share < left {
                 pending = search.round(pending, left);
             }
@@ -70,7 +77,7 @@ pub(super) fn find(judge: &mut Judge<'_>, keys: &[&Kept]) -> Falls {
     search.falls
 }
 
-/// Keys that share a budget.
+/// The state of a search over several keys that share one budget.
 struct Shared<'j, 'a> {
     judge: &'j mut Judge<'a>,
     keys: &'j [&'j Kept],
@@ -78,8 +85,8 @@ struct Shared<'j, 'a> {
 }
 
 impl Shared<'_, '_> {
-    /// Judges what is easy, and to its end, so that falls are counted. Returns the keys for which a first share was too
-    /// little.
+    /// Checks each key in full with a small share of the budget, so that violations in easy keys
+    /// are counted. Returns the keys for which that share was too small.
     fn first_round(&mut self) -> Vec<usize> {
         let keys = 0..self.keys.len();
         keys.filter(|&key| {
@@ -89,7 +96,8 @@ impl Shared<'_, '_> {
         .collect()
     }
 
-    /// Gives each of these keys so many states, up to where another one fell. Returns those for which that was too little.
+    /// Checks each pending key up to the earliest known violation, using at most `share` states.
+    /// Returns the keys that needed more states.
     fn round(&mut self, mut pending: Vec<usize>, share: u64) -> Vec<usize> {
         pending.retain(|&key| self.is_undecided(key, self.before_first_fall(), share));
         pending
@@ -109,7 +117,8 @@ impl Shared<'_, '_> {
         false
     }
 
-    /// A key falls; perhaps earlier than those before it. A look at part of it may cost so many states.
+    /// Records that `key` has a violation, which may be the earliest so far. Each check of a prefix
+    /// may use up to `states_max` states.
     fn note_fall(&mut self, key: usize, states_max: u64) {
         self.falls.count += 1;
         let kept = self.keys[key];
@@ -124,7 +133,8 @@ impl Shared<'_, '_> {
         }
     }
 
-    /// The last place at which something else could have been the first to fall.
+    /// Returns the last position at which another violation would precede the earliest known
+    /// violation.
     fn before_first_fall(&self) -> Place {
         let Some((_, culprit)) = self.falls.first else {
             return Place(u32::MAX);

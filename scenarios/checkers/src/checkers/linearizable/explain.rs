@@ -1,4 +1,5 @@
-//! Where it became impossible, and what would have been possible there.
+//! Explanations of a violation, which identify the offending operation and the results that it
+//! could have returned.
 
 use crate::checkers::Witness;
 use crate::checkers::story::{Clock, StoryFormat, noun, object, tell_in, user, values};
@@ -9,29 +10,33 @@ use super::item::Duty;
 use super::judge::{Decision, Judge, Kept, Precedence};
 use super::search::{Asked, Search};
 
-/// As many answers are told.
+/// The maximum number of alternative results that are reported.
 const ANSWERS_MAX: usize = 6;
-/// As much is spent to find them.
+/// The maximum number of states spent on finding alternative results.
 const STATES_MAX: u64 = 100_000;
-/// The search for them ignores operations that began this many events after the culprit's end. Without real time, each later update is a
-/// choice in every state, so a long history would make even an early violation expensive.
+/// The search for alternative results ignores operations that began more than this many events
+/// after the culprit ended. Without a real-time order, every later update is a candidate in every
+/// state, so a long history would make even an early violation expensive to explain.
 const HORIZON_EVENTS: u32 = 8_192;
-/// As many operations are told of besides the culprit.
+/// The maximum number of operations that are reported in addition to the culprit.
 const TOLD_MAX: usize = 10;
 
-/// The operation at which there was no order any more.
+/// The operation after which no valid order exists, and the results that it could validly have
+/// returned.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::checkers) struct Impossible {
-    /// Which one. All that ended before it has an order, and with what it returned there is none.
+    /// The offending operation. The operations that ended before it have a valid order, but no
+    /// order explains its result.
     pub(in crate::checkers) culprit: OperationId,
-    /// What it could have returned instead. For a compare-and-set: what the key could have held. Empty where that was
-    /// not found out.
+    /// The results that the culprit could have returned instead or, for a compare-and-set, the
+    /// values that the key could have held. Empty if these could not be determined.
     pub(in crate::checkers) legal: Vec<Option<Value>>,
-    /// Whether that is all that it could have returned.
+    /// Whether `legal` is complete.
     pub(in crate::checkers) is_all: bool,
 }
 
-/// Explains why what is kept has no order. The sub-history must be violated by what ends up to `looks.until`.
+/// Explains why the operations in `kept` have no valid order. The operations that end by
+/// `looks.until` must already contain a violation.
 pub(in crate::checkers) fn explain(
     judge: &mut Judge<'_>,
     kept: &Kept,
@@ -39,12 +44,12 @@ pub(in crate::checkers) fn explain(
     looks: Looks,
 ) -> Impossible {
     let culprit = find_culprit(judge, kept, by, looks);
-    // Nothing is decided after this, so the rest of the budget is not needed.
+    // The remaining work does not affect the verdict, so the rest of the budget is not needed.
     judge.budget.states = judge.budget.states.min(looks.states_max);
     explain_culprit(judge, kept, by, culprit)
 }
 
-/// The same, where it is known which operation was one too many.
+/// Explains a violation whose culprit is already known.
 pub(super) fn explain_culprit(
     judge: &mut Judge<'_>,
     kept: &Kept,
@@ -59,12 +64,12 @@ pub(super) fn explain_culprit(
     }
 }
 
-/// How a culprit is looked for.
+/// The limits on the search for a culprit.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::checkers) struct Looks {
-    /// Up to here there is known to be no order.
+    /// A position up to which the history is known to have no valid order.
     pub(in crate::checkers) until: Place,
-    /// What one look may cost.
+    /// The maximum number of states for each check.
     pub(in crate::checkers) states_max: u64,
 }
 
@@ -76,8 +81,8 @@ impl Looks {
     };
 }
 
-/// The first end of an operation up to which there is no order, by halves: demands only grow. Where the budget runs out
-/// on the way, it may be a later one.
+/// Finds the first operation whose completion leaves no valid order. Binary search works because
+/// constraints only accumulate. If the budget runs out, a later operation may be returned.
 pub(super) fn find_culprit(
     judge: &mut Judge<'_>,
     kept: &Kept,
@@ -102,7 +107,7 @@ pub(super) fn find_culprit(
     ends[to].1
 }
 
-/// What the culprit could have returned, and whether that is all.
+/// Returns the results that the culprit could have returned, and whether the list is complete.
 fn find_legal(
     judge: &mut Judge<'_>,
     kept: &Kept,
@@ -133,7 +138,7 @@ fn find_legal(
         return (Vec::new(), false);
     };
     if judge.knows_nothing_of_initial() {
-        // The key may have held anything, and a list of that says nothing.
+        // The key may have held any value, so a list would be uninformative.
         return (Vec::new(), false);
     }
     items[place].call = call;
@@ -147,7 +152,8 @@ fn find_legal(
         return (legal, is_all);
     }
     if !judge.machine().keeps_order() {
-        // A dequeue could return any element that is there, and the search would ask for one of them.
+        // A dequeue could return any element that is present, but the search would consider only
+        // one of them.
         return (Vec::new(), false);
     }
     let mut budget = judge.budget;
@@ -173,7 +179,7 @@ fn find_legal(
     (legal, is_all)
 }
 
-/// The proof: the culprit, and what happened around it.
+/// Builds the witness, which consists of the culprit and the operations around it.
 pub(in crate::checkers) fn witness(
     history: &History,
     impossible: &Impossible,
@@ -201,8 +207,9 @@ pub(in crate::checkers) fn witness(
     Witness::new(history, operations, at, summary, story)
 }
 
-/// What is told besides the culprit: the update that wrote what it returned, and the updates of its key that were the
-/// last to begin before it ended; in the order of their invocations.
+/// Returns the operations to report along with the culprit, in order of invocation. These are the
+/// update that wrote the culprit's result, and the last updates of its key that began before it
+/// ended.
 fn around(
     history: &History,
     culprit: OperationId,
@@ -263,7 +270,7 @@ fn why(
     )
 }
 
-/// `ann reads x and gets "1"`.
+/// Describes an operation and its result, for example `ann reads x and gets "1"`.
 fn did(operation: &Operation, format: &StoryFormat<'_>) -> String {
     let who = user(operation);
     let key = object(operation);
@@ -288,7 +295,7 @@ fn did(operation: &Operation, format: &StoryFormat<'_>) -> String {
     }
 }
 
-/// `where only "1" or nothing was possible`.
+/// Describes the valid alternatives, for example `where only "1" or nothing was possible`.
 fn instead(
     impossible: &Impossible,
     culprit: &Operation,
@@ -302,7 +309,7 @@ fn instead(
         .collect();
     possible.sort();
     possible.dedup();
-    // Long answers may look alike.
+    // Long results may look the same once they are formatted.
     let returned = format.quote_or_nothing(culprit.returned());
     let asks = !matches!(culprit.function, Function::CompareAndSet { .. });
     if asks && possible.contains(&returned) {

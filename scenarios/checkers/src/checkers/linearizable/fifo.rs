@@ -1,94 +1,119 @@
-//! Queues whose elements are put in once each: no search at all.
+//! A search-free check for queues whose elements are each enqueued once.
 //!
-//! *Henzinger, Sezgin and Vafeiadis, Aspect-Oriented Linearizability Proofs, CONCUR 2013, theorem 1: a queue of unique
-//! elements goes wrong in four ways only. Bouajjani, Emmi, Enea and Hamza, On Reducing Linearizability to State
-//! Reachability, ICALP 2015.* They are an element that nobody put in, one that is taken twice, two that are taken in
-//! another order than that in which they were put in, and a dequeue that found nothing although something was there.
-//! What follows says so of intervals, and goes further than they do: dequeues may be of unknown outcome.
+//! A queue of unique elements can violate linearizability in only four ways: a dequeue returns an
+//! element that was never enqueued, an element is dequeued twice, two elements are dequeued out of
+//! order, or a dequeue reports that a non-empty queue is empty. See *Henzinger, Sezgin and
+//! Vafeiadis, Aspect-Oriented Linearizability Proofs, CONCUR 2013*, theorem 1, and *Bouajjani,
+//! Emmi, Enea and Hamza, On Reducing Linearizability to State Reachability, ICALP 2015*. This
+//! module restates the result in terms of intervals, and extends it to dequeues with an unknown
+//! outcome.
 //!
-//! # Elements are intervals
+//! # Elements as intervals
 //!
-//! Element `a` is put in at some moment from `a.put_from` to `a.put_by`, and taken out later, at some moment from
-//! `a.taken_from` to `a.taken_by`. What was put in but never taken out is taken at infinity.
+//! Element `a` is enqueued at some moment between `a.put_from` and `a.put_by`, and dequeued at a
+//! later moment between `a.taken_from` and `a.taken_by`. An element that is never dequeued is
+//! treated as dequeued at infinity.
 //!
 //! ```text
-//!   put a   ├──────┤by                                      surely in the queue from the end of its enqueue
-//!   take a                         from├──────┤             to the beginning of its dequeue: the *hole* of a, in which
-//!                   └──── hole ────┘                        nobody finds the queue empty
+//!   put a   ├──────┤by                                      definitely in the queue from the end of its enqueue
+//!   take a                         from├──────┤             to the start of its dequeue: the *hole* of a, during
+//!                   └──── hole ────┘                        which no dequeue can find the queue empty
 //! ```
 //!
-//! No dequeue may end before the enqueue of its element began. Else the enqueue can be thought to end by `taken_by` at
-//! the latest, and the dequeue not to begin before `put_from`: intervals that are cut so are not empty. Cutting changes
-//! neither holes nor the contradictions that follow (one that comes about by it needs another element whose dequeue
-//! ended before its enqueue began), so that only the argument does it.
+//! No dequeue may end before the enqueue of its element begins. Given that, the intervals can be
+//! trimmed so that the enqueue ends by `taken_by` and the dequeue begins no earlier than
+//! `put_from`, and the trimmed intervals are not empty. Trimming changes neither the holes nor the
+//! contradictions described below, because a new contradiction would need another element whose
+//! dequeue ended before its enqueue began. The proof therefore trims intervals, but the code does
+//! not need to.
 //!
-//! **Order.** First in, first out means that one order of the elements is that of the enqueues and that of the
-//! dequeues, what is never taken out coming last. It must put `a` before `b` where `a.put_by < b.put_from`, and where
-//! `a.taken_by < b.taken_from`. If these demands run in no circle, then any order that keeps them does: put each
-//! element in at the latest `put_from` of those up to it, and take it out at the latest `taken_from` of those up to it.
-//! That lies within its intervals, since nobody before it began after it had ended, and puts it in before it takes it
-//! out. And a shortest circle has two members: demands of one kind are transitive, so that in a shortest circle the
-//! kinds take turns, `a ≺put b ≺take c ≺put d ≺take …`; of intervals with `a ≺ b` and `c ≺ d` it is always true that `a
-//! ≺ d` or `c ≺ b`, so the circle has a shortcut from `a` to `d`, or `b` and `c` are a circle by themselves. So there
-//! is an order if and only if no pair is put in one way and taken the other.
+//! **Order.** FIFO means that elements are enqueued and dequeued in the same order, with elements
+//! that are never dequeued coming last. This order must put `a` before `b` if
+//! `a.put_by < b.put_from` or `a.taken_by < b.taken_from`. If these constraints have no cycle, any
+//! order that satisfies them is valid. To see this, enqueue each element at the latest `put_from`
+//! among that element and its predecessors, and dequeue it at the latest `taken_from` among the
+//! same elements. These moments lie within the element's intervals, because no predecessor's
+//! interval begins after the element's own interval ends. The element's enqueue also precedes its
+//! dequeue.
 //!
-//! **Emptiness.** A dequeue that found nothing did so at a moment outside all holes; and any such moment `t` of its own
-//! interval will do. Let `F` be the elements with `put_by < t`. They are taken out by then, since `t` is in no hole, so
-//! `taken_from < t`. Demand now that they are put in and taken out before `t`, and all others after it: no interval
-//! becomes empty, and no new pair contradicts itself. (Of two members of `F`, and of two others, the demands are those
-//! that there were; a member of `F` and another one are in the right order both ways.) So each of several such dequeues
-//! may have a moment of its own, whatever the others have.
+//! A shortest cycle has two members. Constraints of each kind are transitive, so the kinds
+//! alternate in a shortest cycle: `a ≺put b ≺take c ≺put d ≺take …`. For intervals, `a ≺ b` and
+//! `c ≺ d` always imply `a ≺ d` or `c ≺ b`. So either the cycle has a shortcut from `a` to `d`, or
+//! `b` and `c` form a cycle of their own. A valid order therefore exists if and only if no pair is
+//! enqueued in one order and dequeued in the other.
 //!
-//! # Dequeues of unknown outcome
+//! **Emptiness.** A dequeue that found the queue empty must take effect outside all holes, and any
+//! such moment `t` in its own interval will do. Let `F` be the set of elements with `put_by < t`.
+//! Since `t` is not in any hole, these elements have `taken_from < t`. Now require that they are
+//! enqueued and dequeued before `t`, and all other elements after `t`. No interval becomes empty,
+//! and no new contradictory pair arises. (The constraints within `F` and outside `F` are unchanged,
+//! and a member of `F` precedes any other element in both orders.) The moment of each such dequeue
+//! can therefore be chosen independently of the others.
 //!
-//! A *blind* dequeue took an element that nobody saw, at any time after it began, or did nothing. What it may have
-//! taken are the elements that were surely put in and that no other dequeue took, the *left* ones. (Whether an enqueue
-//! of unknown outcome happened whose element nobody took is nobody's business: without it, and the blind dequeue that
-//! took it, the rest is in order too.) A left element *must go* by a moment `s` where it is surely put in before an
-//! element that is taken by then, or before a moment up to `s` at which the queue is empty. That is, those must go by
-//! `s` whose `put_by` is before some bound, the latest `put_from` of what is taken by `s`, or the last of the empty
-//! moments. These sets grow with `s`, and so does the set of blind dequeues that began before `s`. So there are enough
-//! of the one for the other (Hall 1935) if and only if at each `s` no more left elements must go than blind dequeues
-//! have begun. As both only grow, it is enough to ask, for each element that was taken, whether no more left elements
-//! were put in before it began to be put in than blind dequeues began before it had been taken; and a moment at which
-//! the queue is to be empty has to have no more left elements behind it than blind dequeues. Again the moments do not
-//! depend on each other. Whoever must go may go at any later time, so that no order of the dequeues is demanded; and
-//! whoever was put in before one that must go must go as well, so that what stays comes last.
+//! # Dequeues with an unknown outcome
 //!
-//! # Queues that keep no order
+//! A *blind* dequeue either removed an unobserved element at any time after it began, or did
+//! nothing. It may have removed any *leftover* element, meaning one that was definitely enqueued
+//! and that no other dequeue returned. (An enqueue with an unknown outcome whose element was never
+//! returned can be ignored. Removing it, along with any blind dequeue that took its element, leaves
+//! a valid order.)
 //!
-//! The same without all that is about order: elements that are taken out in another order contradict nothing, and nothing has
-//! to go before an element is taken. What is left is emptiness, and the argument for it stands: whoever has a moment of its
-//! own between two others needs no order of the elements for that.
+//! A leftover element *must be removed* by a moment `s` if it was definitely enqueued before an
+//! element that is dequeued by `s`, or before a moment up to `s` at which the queue is empty. In
+//! other words, its `put_by` precedes a bound, which is the latest `put_from` of the elements
+//! dequeued by `s` or the last of those empty moments. The set of such elements grows with `s`, as
+//! does the set of blind dequeues that began before `s`. By Hall's theorem (1935), there are enough
+//! blind dequeues if and only if, at every `s`, the number of leftover elements that must be
+//! removed does not exceed the number of blind dequeues that have begun.
 //!
-//! # Where nobody knows what was there at first
+//! Because both sets only grow, two checks suffice. For each dequeued element, the leftover
+//! elements enqueued before its enqueue began must not outnumber the blind dequeues that began
+//! before its dequeue ended. At each moment when the queue must be empty, the earlier leftover
+//! elements must not outnumber the earlier blind dequeues. Again, these moments are independent of
+//! each other. A blind dequeue can take effect at any later time, so it imposes no order on the
+//! dequeues. If an element must be removed, so must any element enqueued before it, which means
+//! that the remaining elements come last.
 //!
-//! What was taken and never put in was there. In which order is open, so that all of it counts as put in at once. If that
-//! explains everything, then all is explained. If it does not, an element that somebody put in may have been there before,
-//! too, and the search has to find out.
+//! # Unordered queues
 //!
-//! # Where it can't tell
+//! The same method applies without the ordering constraints. Dequeuing elements out of order is not
+//! a contradiction, and no element has to be removed before another is dequeued. Only the emptiness
+//! condition remains. The argument for it still holds, because choosing a separate moment for each
+//! empty dequeue does not rely on the order of the elements.
 //!
-//! A blind dequeue that surely happened, or by some bound or never, is taken for one that may have happened at any
-//! time; that only takes demands away. So does leaving out all that was done with an element that was put in twice.
-//! What is impossible then is impossible; if it is possible, the search has to find out.
+//! # Unknown initial contents
+//!
+//! Elements that were dequeued but never enqueued must have been present initially. Their order is
+//! unknown, so they all count as enqueued at once. If that explains the history, it is
+//! linearizable. Otherwise, an enqueued element may also have been present initially, and the
+//! general search must decide.
+//!
+//! # Inconclusive cases
+//!
+//! Some blind dequeues definitely happened, and others either happened by a deadline or did not
+//! happen at all. Both kinds are treated as if they might have happened at any time. All operations
+//! on an element that was enqueued twice are omitted. Both relaxations only remove constraints, so
+//! a violation in the relaxed history is a real violation. If the relaxed history is valid, the
+//! general search must decide.
 
 use crate::checkers::models::{Exchange, Machine};
 use crate::history::Value;
 
 use super::item::{Duty, Item};
 
-/// As many steps are taken to find what a dequeue could have returned.
+/// The maximum number of steps spent on finding what a dequeue could have returned.
 const STEPS_MAX: usize = 20_000_000;
 
-/// Moments: those before the history, one for each element that was there at first, and then its places.
+/// A point in time. The first moments are reserved for the initial elements, one each, and the rest
+/// correspond to positions in the history.
 type Moment = u64;
 
-/// When something took place: not before the first, and not after the second.
+/// The interval in which an operation took effect, given by its earliest and latest possible
+/// moments.
 type Span = (Moment, Moment);
 
-/// Whether items of one object have an order. `None` where they are no enqueues and dequeues, or where this way can't
-/// tell.
+/// Returns whether the items of one object have a valid order, or `None` if they are not queue
+/// operations or this method is inconclusive.
 pub(super) fn decide(items: &[Item], machine: &dyn Machine) -> Option<bool> {
     if let Some(initial) = machine.elements() {
         return Calls::of(items, machine, &initial, None)?.decide();
@@ -102,7 +127,7 @@ pub(super) fn decide(items: &[Item], machine: &dyn Machine) -> Option<bool> {
     calls.decide().filter(|&holds| holds)
 }
 
-/// What was taken and never put in.
+/// Returns the elements that were dequeued but never enqueued.
 fn found_at_first(items: &[Item], machine: &dyn Machine) -> Option<Vec<Value>> {
     let mut put: Vec<&Value> = Vec::new();
     let mut taken: Vec<&Value> = Vec::new();
@@ -118,8 +143,8 @@ fn found_at_first(items: &[Item], machine: &dyn Machine) -> Option<Vec<Value>> {
     Some(taken.into_iter().cloned().collect())
 }
 
-/// What a dequeue could have returned, so many answers at most, and whether these are all. `None` where this way can't
-/// tell.
+/// Returns up to `answers_max` results that a dequeue could have returned, and whether the list is
+/// complete. Returns `None` if this method is inconclusive.
 pub(super) fn answers(
     items: &[Item],
     machine: &dyn Machine,
@@ -150,20 +175,21 @@ pub(super) fn answers(
     Some((legal, true))
 }
 
-/// What was done to one queue.
+/// The operations on one queue.
 #[derive(Clone, Debug, Default)]
 struct Calls<'a> {
-    /// Whether the queue hands out its elements in the order in which they came.
+    /// Whether the queue returns its elements in the order in which they were enqueued.
     keeps_order: bool,
-    /// How many elements there were at first.
+    /// The number of initial elements.
     initial: u64,
-    /// Elements that were put in, when, and whether they surely were.
+    /// Each enqueued element, with its interval and whether the enqueue definitely happened.
     puts: Vec<(&'a Value, Span, bool)>,
-    /// Elements that were taken out, and when.
+    /// Each dequeued element, with its interval.
     takes: Vec<(&'a Value, Span)>,
-    /// The beginnings of blind dequeues, and what is known of each.
+    /// The start time of each dequeue with an unknown result, and whether that dequeue must have
+    /// taken effect.
     blind: Vec<(Moment, Duty)>,
-    /// Dequeues that found nothing.
+    /// The intervals of the dequeues that found the queue empty.
     empty: Vec<Span>,
 }
 
@@ -201,7 +227,7 @@ impl<'a> Calls<'a> {
         Some(calls)
     }
 
-    /// The same, and a dequeue that returned this.
+    /// Returns a copy with an additional dequeue that returned `answer`.
     fn with(&self, answer: Option<&'a Value>, item: &Item) -> Self {
         let mut calls = self.clone();
         let span = self.span(item);
@@ -220,8 +246,8 @@ impl<'a> Calls<'a> {
         (u64::from(item.invoked) + self.initial, by)
     }
 
-    /// What was perhaps left to be taken: what was put in more often than it was taken, as far as what lies in front of it
-    /// could have been taken too.
+    /// Returns the elements that might still be available to dequeue. Such an element was enqueued
+    /// more often than it was dequeued, and all elements ahead of it could have been removed.
     fn candidates(&self) -> Vec<&'a Value> {
         let Some(line) = self.line() else {
             return Vec::new();
@@ -263,7 +289,7 @@ impl<'a> Calls<'a> {
         is_enough.then_some(true)
     }
 
-    /// The elements; `None` where one was taken that nobody had put in.
+    /// Matches enqueues with dequeues. Returns `None` if a dequeued element was never enqueued.
     fn line(&self) -> Option<Line> {
         let mut takes = self.takes.clone();
         takes.sort_unstable();
@@ -292,7 +318,7 @@ impl<'a> Calls<'a> {
     }
 }
 
-/// An element that was put in and taken out.
+/// An element that was both enqueued and dequeued.
 #[derive(Clone, Copy, Debug)]
 struct Taken {
     put_from: Moment,
@@ -302,7 +328,8 @@ struct Taken {
 }
 
 impl Taken {
-    /// `None` where it was taken out before it was put in.
+    /// Combines the two intervals, or returns `None` if the element was dequeued before it was
+    /// enqueued.
     fn of((put_from, put_by): Span, (taken_from, taken_by): Span) -> Option<Self> {
         (put_from < taken_by).then_some(Self {
             put_from,
@@ -317,14 +344,15 @@ impl Taken {
 #[derive(Debug, Default)]
 struct Line {
     taken: Vec<Taken>,
-    /// By when those were put in that nobody is known to have taken, in order.
+    /// The latest possible enqueue times (`put_by`) of the elements that no dequeue is known to
+    /// have removed, in sorted order.
     left: Vec<Moment>,
-    /// Whether that is all of them.
+    /// Whether this structure includes all of the queue's elements.
     is_whole: bool,
     keeps_order: bool,
 }
 
-/// What happens at a moment to those who want to find the queue empty.
+/// An event in the sweep that checks whether dequeues could have found the queue empty.
 #[derive(Clone, Copy, Debug)]
 enum Mark {
     HoleOpens,
@@ -332,12 +360,12 @@ enum Mark {
     LeftIsIn,
     BlindBegins,
     EmptyBegins,
-    /// And it had begun at this moment.
+    /// The end of a dequeue that found the queue empty, with the moment at which it began.
     EmptyEnds(Moment),
 }
 
 impl Line {
-    /// Whether no two elements were put in one way and taken out the other.
+    /// Returns whether no two elements were enqueued in one order and dequeued in the other.
     fn is_in_order(&self) -> bool {
         if !self.keeps_order {
             return true;
@@ -358,7 +386,8 @@ impl Line {
         })
     }
 
-    /// Whether blind dequeues, which begin at these moments, can have taken what had to go.
+    /// Returns whether the dequeues with unknown results could have removed every element that has
+    /// to be removed. `blind` lists the start times of those dequeues.
     fn can_be_emptied(&self, blind: &[Moment], empty: &[Span]) -> bool {
         let is_enough = !self.keeps_order
             || self.taken.iter().all(|it| {
@@ -386,7 +415,7 @@ impl Line {
                 .collect();
         marks.sort_unstable_by_key(|&(at, _)| at);
         let (mut holes, mut left, mut takers) = (0_usize, 0_usize, 0_usize);
-        // The last moment after which the queue could be empty for a while.
+        // The latest moment so far at which the queue could have been empty.
         let mut could_be_empty = None;
         for (at, mark) in marks {
             match mark {

@@ -1,49 +1,52 @@
-//! Operations as the search sees them.
+//! The search's representation of operations.
 
 use crate::checkers::models::{CallId, Machine, StateId};
 
 use super::links::NONE;
 
-/// One operation that took effect, or may have.
+/// An operation that took effect, or may have taken effect.
 #[derive(Clone, Copy, Debug)]
 pub(in crate::checkers) struct Item {
-    /// What it does and how it ended.
+    /// The operation's function and result.
     pub(in crate::checkers) call: CallId,
-    /// Operations of one lane take effect in the order in which they did not overlap.
+    /// The operation's lane. Non-overlapping operations in the same lane take effect in
+    /// chronological order.
     pub(in crate::checkers) lane: u32,
-    /// What it is done to.
+    /// The object that the operation accesses.
     pub(in crate::checkers) object: u32,
-    /// Where it began.
+    /// The position at which the operation began.
     pub(in crate::checkers) invoked: u32,
-    /// By where it has taken effect, if it has; `u32::MAX` where there is no bound.
+    /// The operation's deadline, which is the last position at which it can take effect, or
+    /// `u32::MAX` if there is no deadline.
     pub(in crate::checkers) due: u32,
-    /// Whether it has.
+    /// Whether the operation must have taken effect.
     pub(in crate::checkers) duty: Duty,
 }
 
-/// Whether an operation has taken effect.
+/// The constraint on whether and when an operation takes effect.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::checkers) enum Duty {
-    /// It has.
+    /// The operation definitely took effect.
     Must,
-    /// By its due place, or never.
+    /// The operation either took effect by its deadline or did not take effect at all.
     InTimeOrNever,
-    /// At any time from its invocation on, or never.
+    /// The operation either took effect at some time after its invocation or did not take effect at
+    /// all.
     AnyTimeOrNever,
 }
 
-/// What is known of states before the search: which ones each item demands and leaves.
+/// The states that each item requires and produces, computed before the search.
 ///
-/// It is known of models in which every call that changes anything says what it leaves. Pairs of an object and a state
-/// are *cells*. While an item demands a cell, and nothing that is left can bring it about again, the object must not
-/// leave it: every order that does so is a dead end, and a search that only goes on until it meets the item would try
-/// them all.
+/// This information is available for models in which every mutating call determines its resulting
+/// state. A *cell* is a pair of an object and a state. If an item requires a cell that no remaining
+/// item can produce again, the object must not leave that state. Every order in which the object
+/// leaves it is a dead end, and a naive search would try them all.
 #[derive(Debug, Default)]
 pub(super) struct Cells {
     pairs: Vec<(u32, u32)>,
-    /// For each item the cell that it demands, if there is one.
+    /// The cell that each item requires, if any.
     pub(super) demands: Vec<u32>,
-    /// For each item the cell that it leaves, if there is one.
+    /// The cell that each item produces, if any.
     pub(super) leaves: Vec<u32>,
 }
 
@@ -85,9 +88,9 @@ impl Cells {
     }
 }
 
-/// Leaves out what need not have happened and would help nobody: an update whose state no other item demands. If it is
-/// part of an order that explains the rest, then the next one that takes effect on its object does not look at what it
-/// left, and the order explains the rest without it too.
+/// Removes each optional update whose resulting state no other item requires. In any valid order
+/// that includes such an update, the next operation on its object ignores that state, so the order
+/// is also valid without the update.
 pub(in crate::checkers) fn without_the_useless(
     items: Vec<Item>,
     machine: &dyn Machine,

@@ -1,4 +1,4 @@
-//! One history under judgement: whatever part of it, as often as wanted.
+//! A checker for one history, which can be run repeatedly on any part of that history.
 
 use crate::checkers::models::{Call, CallId, Ending, Machine};
 use crate::checkers::{Budget, InitialState, NullRead, Setting, Unsupported, sequential};
@@ -8,58 +8,61 @@ use super::item::{Duty, Item, without_the_useless};
 use super::search::{Outcome, Search};
 use super::{fifo, zones};
 
-/// A history and what its calls mean to the model. It judges sub-histories: operations that are left out never happened,
-/// and those that are kept have a [`Duty`].
+/// A checker for sub-histories, which holds a history and the model's interpretation of its calls.
+/// Omitted operations are treated as never having happened, and each retained operation has a
+/// [`Duty`].
 #[derive(Debug)]
 pub(in crate::checkers) struct Judge<'a> {
     pub(in crate::checkers) history: &'a History,
     machine: Box<dyn Machine>,
     calls: Vec<Meaning>,
     initial_state: InitialState,
-    /// What is left to spend. A caller may set it.
+    /// The remaining budget. The caller may change it.
     pub(in crate::checkers) budget: Budget,
-    /// What was spent.
+    /// The number of states visited so far.
     pub(in crate::checkers) states: u64,
 }
 
-/// What an operation means to the model.
+/// The model's interpretation of an operation.
 #[derive(Clone, Copy, Debug, Default)]
 struct Meaning {
-    /// With what it returned; `None` where it did not end ok, or what it returned says nothing.
+    /// The call with its actual result, or `None` if the operation did not succeed or its result is
+    /// uninformative.
     certain: Option<CallId>,
-    /// With any result; `None` where it would then have no effect.
+    /// The call with an unknown result, or `None` if such a call would have no effect.
     unknown: Option<CallId>,
 }
 
-/// Operations that are kept, in the order of their ids, and whether they have happened. Those that failed never have, and
-/// those of unknown outcome need not have, whatever is said here.
+/// The retained operations, sorted by id, each with a `Duty` that says whether it must have
+/// happened. Regardless of that value, failed operations never happened and operations with an
+/// unknown outcome are optional.
 pub(in crate::checkers) type Kept = [(OperationId, Duty)];
 
-/// Which operations surely came before which others.
+/// The rule that determines which operations definitely precede which others.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(in crate::checkers) enum Precedence {
-    /// Those that ended before the others began.
+    /// An operation precedes every operation that began after it ended.
     RealTime,
-    /// Of these only those of the same session.
+    /// An operation precedes only operations of the same session that began after it ended.
     Session,
 }
 
-/// What can be said of a sub-history.
+/// The result of checking a sub-history.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::checkers) enum Decision {
-    /// There is an order.
+    /// A valid order exists.
     Holds,
-    /// There is none.
+    /// No valid order exists.
     Violated,
-    /// The budget ran out; the reason, as half a sentence.
+    /// The budget ran out. The reason is given as a sentence fragment.
     Undecided(String),
 }
 
 impl<'a> Judge<'a> {
-    /// A judge of this history.
+    /// Creates a checker for `history`.
     ///
     /// # Errors
-    /// When the model does not know a function or the shape of a value.
+    /// Returns an error if the model does not support a function or the shape of a value.
     pub(in crate::checkers) fn new(
         history: &'a History,
         setting: &Setting,
@@ -83,19 +86,20 @@ impl<'a> Judge<'a> {
         })
     }
 
-    /// All operations, as they happened.
+    /// Returns all operations, with their actual outcomes.
     pub(in crate::checkers) fn everything(&self) -> Vec<(OperationId, Duty)> {
         let operations = self.history.operations();
         operations.map(|o| (o.id, Duty::Must)).collect()
     }
 
-    /// Whether there is an order that explains what is kept.
+    /// Checks whether a valid order explains the operations in `kept`.
     pub(in crate::checkers) fn judge(&mut self, kept: &Kept, by: Precedence) -> Decision {
         self.judge_until(kept, by, Place(u32::MAX))
     }
 
-    /// Whether there is an order that explains what was returned before `until`. What ends later may have happened, at
-    /// any time after it began; so the earlier `until`, the fewer demands there are, whatever the precedence.
+    /// Checks whether a valid order explains the results returned before `until`. An operation that
+    /// ends later is optional, and may take effect at any time after it began. An earlier `until`
+    /// therefore means fewer constraints, whichever `Precedence` is used.
     pub(in crate::checkers) fn judge_until(
         &mut self,
         kept: &Kept,
@@ -108,8 +112,8 @@ impl<'a> Judge<'a> {
         }
     }
 
-    /// The same, with a part of the budget. What was spent without a decision is not charged, since whoever asks so will ask
-    /// again.
+    /// Works like `judge_until`, but uses at most `states_max` states of the budget. An
+    /// inconclusive attempt is not charged to the budget, because the caller will try again.
     pub(in crate::checkers) fn judge_within(
         &mut self,
         kept: &Kept,
@@ -131,8 +135,8 @@ impl<'a> Judge<'a> {
         decision
     }
 
-    /// Objects one by one: a history is linearizable if and only if each of its objects is (Herlihy and Wing 1990,
-    /// theorem 1).
+    /// Checks each object separately. A history is linearizable if and only if each of its objects
+    /// is (Herlihy and Wing 1990, theorem 1).
     fn decide_each(&mut self, mut items: Vec<Item>) -> Decision {
         items.sort_by_key(|item| item.object);
         let mut undecided = None;
@@ -158,13 +162,13 @@ impl<'a> Judge<'a> {
         undecided.map_or(Decision::Holds, Decision::Undecided)
     }
 
-    /// One object.
+    /// Checks the items of one object.
     fn decide(&mut self, items: Vec<Item>) -> Decision {
         let items = without_the_useless(items, &*self.machine);
         decide_at_once(&items, &*self.machine).unwrap_or_else(|| self.search(&items, &[]))
     }
 
-    /// Searches, within what is left of the budget.
+    /// Searches for a valid order within the remaining budget.
     pub(in crate::checkers) fn search(
         &mut self,
         items: &[Item],
@@ -193,7 +197,7 @@ impl<'a> Judge<'a> {
         &mut *self.machine
     }
 
-    /// What is kept, as the search wants it.
+    /// Converts the operations in `kept` to items for the search.
     pub(in crate::checkers) fn items(
         &self,
         kept: &Kept,
@@ -218,7 +222,8 @@ impl<'a> Judge<'a> {
                     }
                 };
                 let item = self.item(id, duty, until)?;
-                // In real time what began after all that counts had ended can't have helped.
+                // Under real-time order, an operation that began after `until` cannot affect the
+                // results being checked.
                 (by == Precedence::Session || item.invoked < until.0)
                     .then_some(Item { lane, ..item })
             })
@@ -248,24 +253,26 @@ impl<'a> Judge<'a> {
         })
     }
 
-    /// The call of an operation whose result is asked for.
+    /// Returns the call that represents an operation when searching for that operation's possible
+    /// results.
     pub(super) fn asked_call(&self, id: OperationId) -> Option<CallId> {
         let meaning = self.calls[id.index()];
         meaning.unknown.or(meaning.certain)
     }
 
-    /// Whether nobody knows what the objects held at first.
+    /// Returns whether the initial contents of the objects are unknown.
     pub(super) fn knows_nothing_of_initial(&self) -> bool {
         self.initial_state == InitialState::Any
     }
 
-    /// Whether what an operation returned says anything.
+    /// Returns whether an operation's result carries any information.
     pub(super) fn says_something(&self, id: OperationId) -> bool {
         self.calls[id.index()].certain.is_some()
     }
 }
 
-/// One object of a kind that needs no search.
+/// Checks one object without a search, or returns `None` if that is not possible for this kind of
+/// object.
 fn decide_at_once(items: &[Item], machine: &dyn Machine) -> Option<Decision> {
     let holds = fifo::decide(items, machine).or_else(|| zones::decide(items, machine))?;
     Some(if holds {
@@ -275,7 +282,7 @@ fn decide_at_once(items: &[Item], machine: &dyn Machine) -> Option<Decision> {
     })
 }
 
-/// Objects are numbered from 0, without gaps.
+/// Renumbers the objects consecutively from 0.
 fn number_objects(items: &mut [Item]) {
     let mut objects: Vec<u32> = items.iter().map(|item| item.object).collect();
     objects.sort_unstable();
@@ -321,7 +328,8 @@ fn meaning(
     };
     let asks = !is_update || operation.function == Function::Dequeue;
     if asks && returned.is_none() && null_read == NullRead::Any {
-        // A read says nothing; a dequeue has taken something, or nothing.
+        // Under `NullRead::Any`, a read that returns nothing is uninformative, and a dequeue that
+        // returns nothing may or may not have removed an element.
         return Ok(Meaning {
             certain: unknown,
             unknown,

@@ -1,8 +1,9 @@
-//! Lists from which things are taken out and put back in the reverse order: Knuth's dancing links.
+//! Knuth's dancing links, which are lists whose nodes can be removed and then restored in reverse
+//! order.
 
 pub(super) const NONE: u32 = u32::MAX;
 
-/// Rings of nodes. Each ring has a head, which stays.
+/// Circular doubly linked lists. Each list has a head node that is never removed.
 #[derive(Debug, Default)]
 pub(super) struct Links {
     next: Vec<u32>,
@@ -10,7 +11,7 @@ pub(super) struct Links {
 }
 
 impl Links {
-    /// So many nodes, each in a ring of its own.
+    /// Creates `count` nodes, each in its own list.
     pub(super) fn new(count: usize) -> Self {
         let alone: Vec<u32> = (0..count)
             .map(|n| u32::try_from(n).expect("histories are counted in 32 bits"))
@@ -21,7 +22,7 @@ impl Links {
         }
     }
 
-    /// Puts a node that is alone at the end of a head's ring.
+    /// Appends an unlinked node to the list of `head`.
     pub(super) fn append(&mut self, head: u32, node: u32) {
         let last = self.previous[head as usize];
         self.next[last as usize] = node;
@@ -30,19 +31,19 @@ impl Links {
         self.previous[head as usize] = node;
     }
 
-    /// The node after another one; at the end the head.
+    /// Returns the node after `node`, or the head if `node` is last.
     pub(super) fn after(&self, node: u32) -> u32 {
         self.next[node as usize]
     }
 
-    /// Takes a node out. It remembers where it was.
+    /// Unlinks a node. The node keeps its own links, so that it can be restored.
     pub(super) fn take_out(&mut self, node: u32) {
         let (previous, next) = (self.previous[node as usize], self.next[node as usize]);
         self.next[previous as usize] = next;
         self.previous[next as usize] = previous;
     }
 
-    /// Puts back the node that was taken out last.
+    /// Restores the most recently removed node.
     pub(super) fn put_back(&mut self, node: u32) {
         let (previous, next) = (self.previous[node as usize], self.next[node as usize]);
         self.next[previous as usize] = node;

@@ -1,21 +1,24 @@
-//! What a search has seen, so that it never goes the same way twice.
+//! Memoisation, which stops a search from exploring the same configuration twice.
 //!
-//! A *place* in the search is which operations are left, and what the objects hold. Operations that need not have
-//! happened make it more than that: of two places that differ only in which of those were used up, the one that used a
-//! subset can do whatever the other can. So for each place the sets are kept apart, and a place is not entered where one
-//! is known that used no more.
+//! A *configuration* of the search consists of the remaining operations and the states of the
+//! objects. Optional operations add a third component: the set of optional operations used so far.
+//! If two configurations differ only in that set, and one set is a subset of the other, the
+//! configuration with the smaller set can do everything that the other can. The sets are therefore
+//! stored separately for each configuration, and a configuration is skipped if it was already
+//! visited with a subset of the current set.
 
 use crate::checkers::models::table::Table;
 
 const NONE: u32 = u32::MAX;
 
-/// The memory of one search.
+/// The configurations that one search has visited.
 #[derive(Debug, Default)]
 pub(super) struct Memo {
     keys: Vec<u8>,
     entries: Vec<Entry>,
     table: Table,
-    /// Sets of used operations, `words` for each, and the next one of the same place.
+    /// The sets of used operations, each `words` words long. `next` links the sets of the same
+    /// configuration.
     sets: Vec<u64>,
     next: Vec<u32>,
     words: usize,
@@ -25,12 +28,12 @@ pub(super) struct Memo {
 struct Entry {
     start: usize,
     len: u32,
-    /// The newest set.
+    /// The index of the configuration's newest set.
     set: u32,
 }
 
 impl Memo {
-    /// A memory for sets of so many 64-bit words.
+    /// Creates an empty memo for sets of `words` 64-bit words.
     pub(super) fn new(words: usize) -> Self {
         Self {
             words,
@@ -38,7 +41,7 @@ impl Memo {
         }
     }
 
-    /// Whether the place is worth entering; if so, it is remembered.
+    /// Returns whether a configuration is worth exploring, and records it if so.
     pub(super) fn enter(&mut self, key: &[u8], used: &[u64]) -> bool {
         assert_eq!(used.len(), self.words, "sets are of one size");
         let hash = xxhash_rust::xxh3::xxh3_64(key);
@@ -66,7 +69,7 @@ impl Memo {
         true
     }
 
-    /// How much memory it takes.
+    /// Returns the memory use in bytes.
     pub(super) fn size_bytes(&self) -> u64 {
         let entries = self.entries.len() * size_of::<Entry>();
         let sets = self.sets.len() * 8 + self.next.len() * 4;
@@ -104,13 +107,14 @@ fn count(count: usize) -> u32 {
         .expect("memory ends before 2^32 places")
 }
 
-/// Numbers in ascending order, as differences of seven bits a byte: neighbours take one byte.
+/// Appends the next number of an ascending sequence, encoded as a varint of its difference from the
+/// previous number. A small difference takes only one byte.
 pub(super) fn push_ascending(key: &mut Vec<u8>, last: &mut u32, number: u32) {
     push(key, number - *last);
     *last = number;
 }
 
-/// A number, seven bits a byte.
+/// Appends a number as a varint with seven bits per byte.
 pub(super) fn push(key: &mut Vec<u8>, mut number: u32) {
     while number >= 0x80 {
         key.push(number as u8 | 0x80);

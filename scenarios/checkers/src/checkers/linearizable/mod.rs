@@ -1,64 +1,80 @@
-//! **Linearizability**: every operation seems to take effect at one moment between its beginning and its end.
+//! **Linearizability**: every operation appears to take effect at a single instant between its
+//! start and its end.
 //!
-//! *Herlihy and Wing, Linearizability: A Correctness Condition for Concurrent Objects, ACM TOPLAS 12(3), 1990.* A history
-//! is linearizable if its operations can be put in one order such that
-//! - an operation that ended before another one began comes first, and
+//! The definition is from *Herlihy and Wing, Linearizability: A Correctness Condition for
+//! Concurrent Objects, ACM TOPLAS 12(3), 1990.* A history is linearizable if its operations can be
+//! put in a single order such that:
+//! - an operation that ended before another began comes first, and
 //! - each operation returned what the [model](super::models) returns in that order.
 //!
-//! Operations that failed are not in it. Those of unknown outcome (info, or open in the end) may stand anywhere after
-//! their beginnings, or be left out: for ever, since nobody knows when a lost request takes effect.
+//! Failed operations are not part of the order. An operation with an unknown outcome (info, or
+//! still open at the end) may be omitted, or placed anywhere after its start. There is no upper
+//! limit, because a lost request can take effect at any later time.
 //!
 //! ```text
 //!   write 1  ├─────┤
-//!   write 2      ├───────────────┤            write 1, read 2? write 2 must come first, and then read 1
-//!   read 2          ├────┤                    finds what was there before: no order explains the second read.
-//!   read 1                   ├────┤  ✗        It is the culprit: without it there is an order.
+//!   write 2      ├───────────────┤            Read 2 shows that write 2 has taken effect, yet the later read 1
+//!   read 2          ├────┤                    returns the older value. No order explains the second read.
+//!   read 1                   ├────┤  ✗        It is the culprit, because a valid order exists without it.
 //! ```
 //!
-//! # How it is decided
+//! # Algorithms
 //!
-//! Each key by itself: a history is linearizable if and only if the part about each object is (theorem 1, *locality*).
-//! The keys share the budget, and none is searched beyond the place where another one [fell first](earliest).
+//! Each key is checked separately, because a history is linearizable if and only if the sub-history
+//! of each object is (theorem 1, *locality*). The keys share one budget, and no key is searched
+//! beyond the position of the [earliest violation](earliest) found in another key.
 //!
-//! **Registers whose values are written once** need no search: their [`zones`] decide in O(n log n), however many clients
-//! there are. That is the case of all simulated workloads without deletes.
+//! **Registers whose values are each written once** need no search. Their [`zones`] decide the
+//! question in O(n log n) time, regardless of the number of clients. This covers all simulated
+//! workloads without deletes.
 //!
-//! **Queues whose elements are put in once** need none either: the beginnings and ends of an element's enqueue and dequeue
-//! say all that there is to know, [first in, first out](fifo) or in any order, in O(n log n) too.
+//! **Queues whose elements are each enqueued once** need no search either. The start and end times
+//! of each element's enqueue and dequeue decide the question in O(n log n) time, for both
+//! [FIFO](fifo) and unordered queues.
 //!
-//! **Everything else** is [searched](search). To decide whether there is an order is NP-complete (Gibbons and Korach
-//! 1997), so the search is exponential in how many operations overlap, and linear in how many there are as long as few
-//! do. It is the algorithm of Wing and Gong (*Testing and Verifying Concurrent Objects*, Journal of Parallel and
-//! Distributed Computing 17, 1993) with Lowe's memory (*Testing for Linearizability*, Concurrency and Computation 29(4),
-//! 2017). The ends and beginnings of operations stand in one list, as they happened. Whatever begins before the first
-//! end in the list can come next; what is made is taken out of the list; where the first end is reached and nothing can
-//! be made, the search goes back and puts back. A *place* (what is left, and the state) that was entered before is not
-//! entered again.
+//! **Everything else** is [searched](search). Deciding whether a valid order exists is NP-complete
+//! (Gibbons and Korach 1997). The search is exponential in the number of overlapping operations,
+//! but linear in the total number as long as few overlap. It uses the algorithm of Wing and Gong
+//! (*Testing and Verifying Concurrent Objects*, Journal of Parallel and Distributed Computing
+//! 17, 1993) with Lowe's memoisation (*Testing for Linearizability*, Concurrency and Computation
+//! 29(4), 2017).
 //!
-//! To that it adds, each of them safe for a reason that the code states:
-//! - operations that only ask and can be made now *are* made now, all at once, and never tried anywhere else;
-//! - of operations that can't be told apart, only the most urgent one is tried;
-//! - what need not have happened comes last, and only where something is left that asks for what it brings about; and of
-//!   two places that differ only in how much of it was used up, the one with less makes the other superfluous;
-//! - a register does not leave a value that is still asked for and that nothing can bring about again;
-//! - a text, set or counter does not grow away from what a later read found, as long as nothing can cut it back before.
+//! The starts and ends of all operations form one chronological list. Any operation that starts
+//! before the first end in the list can be linearized next, and is then removed from the list. If
+//! the search reaches the first end and no operation can be linearized, it backtracks and restores
+//! the removed operations. It never revisits a *configuration*, which consists of the remaining
+//! operations and the state.
 //!
-//! The last two are what makes histories of many clients easy where they are legal, and decisions quick where they are
-//! not.
+//! This implementation adds the following optimisations, each of which is justified in the code:
+//! - Read-only operations that can be linearized now *are* linearized now, all at once, and are
+//!   never tried elsewhere.
+//! - Among indistinguishable operations, only the most urgent is tried.
+//! - Optional operations are tried last, and only if a remaining operation requires their effect.
+//!   If two configurations differ only in the optional operations used, the one that used fewer
+//!   makes the other redundant.
+//! - A register's value is not overwritten if it is still required and no operation can restore it.
+//! - A text, set or counter does not grow beyond what a later read returned, unless an operation
+//!   can shrink it before that read.
 //!
-//! **The budget** counts the places that were entered and the bytes of what is remembered, never time. So a verdict does
-//! not depend on the machine; past the budget it is *undecided*.
+//! The last two make valid histories with many clients easy to check, and invalid histories quick
+//! to reject.
 //!
-//! # What is returned
+//! **The budget** limits the number of configurations visited and the bytes of memoised data, but
+//! never time, so a verdict does not depend on the machine. If the budget is exceeded, the verdict
+//! is *undecided*.
 //!
-//! The culprit is the operation whose end was one too many: of what ended before it there is an order (and what had not
-//! ended yet could have come out either way), with it there is none. It is found by halves, which is sound because each
-//! end only adds a demand. Then the culprit's answer is taken away and the search runs once more, through all orders, to
-//! find what it could have returned.
+//! # Results
 //!
-//! [`judge`] is the way in for those who want to know about part of a history: each operation that is kept has happened,
-//! or may have happened by its end or never, or may have happened at any time after it began. Making one optional
-//! only takes demands away, so it can never invent a violation.
+//! The culprit is the first operation whose completion makes the history non-linearizable. The
+//! operations that ended before it have a valid order (those still open may have had any outcome),
+//! but no valid order includes it. It is found by binary search, which is sound because each
+//! completion only adds a constraint. The culprit's result is then removed, and the search runs
+//! through all orders again to find what it could have returned.
+//!
+//! [`judge`] is the entry point for checking part of a history. Each retained operation either
+//! definitely happened, or may have happened by its end, or may have happened at any time after its
+//! start. Making an operation optional only removes constraints, so it can never create a false
+//! violation.
 
 mod earliest;
 mod explain;
@@ -83,13 +99,13 @@ use explain::explain_culprit;
 
 use super::{Finding, Order, Question, Ruling, Unsupported};
 
-/// Its name among the guarantees.
+/// The name of this guarantee.
 pub const NAME: &str = "linearizable";
 
-/// Whether the history is linearizable. See the [module](self).
+/// Checks whether the history is linearizable. See the [module](self).
 ///
 /// # Errors
-/// When the model does not know a function or the shape of a value.
+/// Returns an error if the model does not support a function or the shape of a value.
 pub fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let mut judge = Judge::new(question.history, question.setting)?;
     if question.setting.order == Order::Session {
@@ -113,7 +129,7 @@ pub fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     Ok(ruling)
 }
 
-/// A ruling that is none.
+/// Returns an undecided ruling with the given reason.
 pub(super) fn undecided(reason: String, states: u64) -> Ruling {
     Ruling {
         finding: Finding::Undecided(reason),
@@ -121,7 +137,7 @@ pub(super) fn undecided(reason: String, states: u64) -> Ruling {
     }
 }
 
-/// The operations of each key.
+/// Groups the operations by key.
 fn by_key(judge: &Judge<'_>) -> Vec<Vec<(OperationId, Duty)>> {
     let mut keys = vec![Vec::new(); judge.history.key_count()];
     for (id, duty) in judge.everything() {

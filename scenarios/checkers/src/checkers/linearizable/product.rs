@@ -1,7 +1,7 @@
-//! What many objects hold together, as one number.
+//! The combined state of many objects, represented as one number.
 //!
-//! A binary tree whose nodes are numbered by what they hold: two states of all objects are equal exactly when their
-//! roots have one number. A change touches one path.
+//! The state is a binary tree whose nodes are numbered by their contents. Two combined states are
+//! equal exactly when their roots have the same number. A change updates only one path.
 
 use crate::checkers::models::StateId;
 use crate::checkers::models::table::{Table, mix};
@@ -10,15 +10,16 @@ use crate::checkers::models::table::{Table, mix};
 #[derive(Debug)]
 pub(super) struct Product {
     states: Vec<StateId>,
-    /// The tree: node 1 is the root, node n has the children 2n and 2n + 1, and the last half are the objects.
+    /// The tree. Node 1 is the root, node n has the children 2n and 2n + 1, and the second half of
+    /// the nodes are the objects.
     tree: Vec<u32>,
-    /// The pairs of children that there have been.
+    /// All distinct pairs of children seen so far.
     pairs: Vec<(u32, u32)>,
     table: Table,
 }
 
 impl Product {
-    /// So many objects, all in one state.
+    /// Creates the state of `objects` objects, all in the state `initial`.
     pub(super) fn new(objects: usize, initial: StateId) -> Self {
         let leaves = objects.next_power_of_two();
         let mut product = Self {
@@ -33,12 +34,12 @@ impl Product {
         product
     }
 
-    /// What an object holds.
+    /// Returns the state of an object.
     pub(super) fn get(&self, object: u32) -> StateId {
         self.states[object as usize]
     }
 
-    /// An object changes.
+    /// Sets the state of an object.
     pub(super) fn set(&mut self, object: u32, state: StateId) {
         self.states[object as usize] = state;
         let mut node = self.tree.len() / 2 + object as usize;
@@ -49,12 +50,12 @@ impl Product {
         }
     }
 
-    /// A number for what all objects hold.
+    /// Returns the number that identifies the combined state.
     pub(super) fn number(&self) -> u32 {
         self.tree[1]
     }
 
-    /// How much memory it takes.
+    /// Returns the memory use in bytes.
     pub(super) fn size_bytes(&self) -> u64 {
         self.table.size_bytes() + self.pairs.len() as u64 * 8
     }

@@ -1,8 +1,9 @@
-//! Registers whose values are written once each: no search at all.
+//! A search-free check for registers whose values are each written once.
 //!
-//! *Gibbons and Korach, Testing Shared Memories, SIAM Journal on Computing 26(4), 1997, section 4.* A value's *cluster* is
-//! its write and the reads that returned it; they take effect next to each other, with no other write between. Its
-//! *zone* lies between the first end of one of them, `f`, and the last beginning of one of them, `s`:
+//! The method is from *Gibbons and Korach, Testing Shared Memories, SIAM Journal on Computing
+//! 26(4), 1997, section 4.* A value's *cluster* consists of its write and the reads that returned
+//! it. They must take effect consecutively, with no other write in between. The cluster's *zone*
+//! lies between its earliest end, `f`, and its latest start, `s`:
 //!
 //! ```text
 //!   f < s, a forward zone: the key holds the value from f to s        s < f, a backward zone: there is one moment
@@ -13,15 +14,17 @@
 //!          └──────────┘
 //! ```
 //!
-//! There is an order if and only if every read returned a value that was written, and did not end before that write
-//! began; no two forward zones overlap; and no backward zone lies within a forward one. That takes sorting, and no more:
-//! O(n log n).
+//! A valid order exists if and only if three conditions hold. Every read returned a written value
+//! and did not end before that write began. No two forward zones overlap. No backward zone lies
+//! within a forward zone. Checking this needs only sorting, so it takes O(n log n) time.
 //!
-//! Where nobody knows what the key held at first, it held the one value that was read and that nobody wrote. If there is none,
-//! what it held may be what somebody writes, too. Then only those reads are of use that can't have found it.
+//! If the initial value is unknown, it must be the one value that was read but never written. If
+//! there is no such value, the initial value may equal a written value. In that case, only reads
+//! that cannot have returned the initial value are used.
 //!
-//! The initial value's write ended before everything. A write of unknown outcome whose value was read has happened, at
-//! no known time; one that was not read is left out.
+//! The write of the initial value is treated as ending before all operations. A write with an
+//! unknown outcome is treated as having happened at an unknown time if its value was read, and is
+//! omitted otherwise.
 
 use crate::checkers::models::{Machine, StateId};
 
@@ -32,10 +35,11 @@ use super::item::{Duty, Item};
 struct Cluster {
     written: bool,
     read: bool,
-    /// The write's beginning; places count from 1 here, and the initial write has 0.
+    /// The position at which the write began. Positions start at 1 here, and the initial write is
+    /// at 0.
     write_invoked: u64,
     write_due: u64,
-    /// Whether the write is known to have happened whether or not anybody read it.
+    /// Whether the write is known to have happened, regardless of whether its value was read.
     certain: bool,
     first_read_due: u64,
     last_invoked: u64,
@@ -51,8 +55,8 @@ const EMPTY: Cluster = Cluster {
     last_invoked: 0,
 };
 
-/// Whether items of one object have an order. `None` where they are not of this kind: there are other calls than reads
-/// and writes, or two writes of one value.
+/// Returns whether the items of one object have a valid order. Returns `None` if there are calls
+/// other than reads and writes, or if a value is written twice.
 pub(super) fn decide(items: &[Item], machine: &dyn Machine) -> Option<bool> {
     let mut clusters = clusters(items, machine)?;
     if !machine.is_any(machine.initial()) {
@@ -78,8 +82,8 @@ pub(super) fn decide(items: &[Item], machine: &dyn Machine) -> Option<bool> {
     falls.then_some(false)
 }
 
-/// The cluster of each state. Where there are far more states than items, which are those of other keys, only states of
-/// these items have one.
+/// Returns the cluster (the write and its reads) for each state. If there are far more states than
+/// items, most of the states belong to other keys, so only the states of these items get a cluster.
 fn clusters(items: &[Item], machine: &dyn Machine) -> Option<Vec<Cluster>> {
     let mut states: Vec<StateId> = Vec::new();
     if machine.state_count() / 8 > items.len() {

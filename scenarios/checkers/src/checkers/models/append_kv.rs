@@ -1,17 +1,21 @@
-//! **append-kv**: a text or a list that grows at its end. Append puts something there, write replaces the whole, read
-//! returns it (the key-value service of MIT's course 6.824, whose histories Porcupine checks; lists as in Kingsbury and
-//! Alvaro, *Elle: Inferring Isolation Anomalies from Experimental Observations*, VLDB 2021).
+//! **append-kv**: a text or a list that grows at its end. Append adds to the end, write replaces
+//! the whole value, and read returns it. This models the key-value service of MIT's course 6.824,
+//! whose histories Porcupine checks, and the lists in Kingsbury and Alvaro, *Elle: Inferring
+//! Isolation Anomalies from Experimental Observations*, VLDB 2021.
 //!
-//! A history has either texts or lists: lists where anything that was read, written or given at first is one, or where
-//! what is appended is no text. A key that holds nothing, and one that holds the empty text or list, are the same.
+//! A history uses either texts or lists. It uses lists if any read, written or initial value is a
+//! list, or if an appended value is not a text. An absent key is equivalent to an empty text or
+//! list.
 //!
-//! # States are beginnings
+//! # States are prefixes
 //!
-//! What a key holds on the way is the beginning of what some later read returned. So a state is a length in a text that
-//! is there already, and an append is a comparison, with nothing copied; only an order that no read has seen makes texts
-//! of its own. And a read tells the search what must come next: as long as no write can come between, an append that
-//! does not continue towards what a later read returned is not even tried. That is what makes fifty clients at once
-//! easy, where a search that goes on until it meets the read would try their appends in all orders.
+//! A key's intermediate value is a prefix of some later read's result. A state is therefore just a
+//! length within an existing text, and an append is a comparison that copies nothing. New texts are
+//! allocated only for orders that no read has observed. Reads also tell the search what must come
+//! next. Unless a write can intervene, the search never tries an append that does not lead towards
+//! a later read's result. This makes a history with fifty concurrent clients easy to check. A
+//! search that detected the mismatch only on reaching the read would try their appends in every
+//! order.
 
 use std::sync::Arc;
 
@@ -68,7 +72,7 @@ fn machine(setting: &Setting, history: &History) -> Result<Box<dyn Machine>, Str
 struct AppendKv {
     kind: Kind,
     initial: Beginning,
-    /// What reads returned, in order.
+    /// The results of all reads, sorted.
     guides: Vec<Whole>,
 }
 
@@ -86,7 +90,7 @@ impl Kind {
         }
     }
 
-    /// A value that is a whole state; `None` where it has another shape.
+    /// Converts a value to a whole state, or returns `None` if it has the wrong shape.
     fn whole(self, value: &Value) -> Option<Whole> {
         match (self, value) {
             (Self::Text, Value::Text(text)) => Some(Whole::Text(text.clone())),
@@ -103,7 +107,8 @@ impl Kind {
     }
 }
 
-/// What a read returned, or an order of appends that no read has seen.
+/// A complete text or list. It is either a read's result or the product of a sequence of appends
+/// that no read has observed.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Whole {
     Text(Arc<str>),
@@ -146,7 +151,7 @@ impl Whole {
         }
     }
 
-    /// Whether `piece` stands in it from `at` on.
+    /// Returns whether `piece` occurs at position `at`.
     fn continues_with(&self, at: usize, piece: &Value) -> bool {
         match (self, piece) {
             (Self::Text(text), Value::Text(piece)) => text
@@ -159,14 +164,14 @@ impl Whole {
     }
 }
 
-/// The beginning of something.
+/// A prefix of a text or list.
 #[derive(Clone, Debug)]
 struct Beginning {
     whole: Whole,
     len: usize,
-    /// A polynomial in what it holds, so that appending does not have to look at all of it again.
+    /// A polynomial hash of the contents, which an append can update without rescanning them.
     digest: u64,
-    /// Whether something else may stand before it, since nobody knows what was there at first.
+    /// Whether unknown contents may precede this value, because the initial value is unknown.
     is_end: bool,
 }
 
@@ -208,7 +213,7 @@ impl Beginning {
         }
     }
 
-    /// What is known once a read returned the whole; `None` where that can't be.
+    /// Returns the state after a read has returned `read`, or `None` if that result is impossible.
     fn read(&self, read: Whole) -> Option<Self> {
         if self.is_end {
             return read.ends_with(self).then(|| Self::all_of(read));
@@ -237,7 +242,8 @@ impl AppendKv {
         }
     }
 
-    /// The longest thing that a read returned and that begins so, or, where there is none, this itself.
+    /// Returns the longest read result that starts with `start`, or `start` itself if there is
+    /// none.
     fn guided(&self, start: Whole) -> Whole {
         let len = start.len();
         let from = self.guides.partition_point(|guide| *guide < start);
@@ -311,7 +317,7 @@ impl Object for AppendKv {
         state.digest
     }
 
-    /// As if no two states shared their text.
+    /// Counts a state's text as unshared, unless it is the result of a read.
     fn size_bytes(&self, state: &Beginning) -> u64 {
         let shared = self.guides.binary_search(&state.whole).is_ok();
         let own = if shared { 0 } else { state.whole.len() as u64 };

@@ -1,10 +1,12 @@
-//! **cas-register**: a [register](super::register) with compare-and-set, which sets it to a new value where it holds the
-//! expected one (*Herlihy, Wait-Free Synchronization, ACM TOPLAS 13(1), 1991, section 3.4*).
+//! **cas-register**: a [register](super::register) with compare-and-set, which stores a new value
+//! if the register holds the expected one (*Herlihy, Wait-Free Synchronization, ACM TOPLAS 13(1),
+//! 1991, section 3.4*).
 //!
-//! An acknowledged compare-and-set found what it expected. One that was refused never happened, and says nothing about
-//! what the register held: too many clients report errors of other kinds the same way. Only where the history
-//! [knows better](History::is_mismatch) did it find something else than it expected. One of unknown outcome may have set the
-//! register wherever it held the expected value.
+//! An acknowledged compare-and-set found the expected value. A rejected one is treated as never
+//! having happened, and reveals nothing about the register, because many clients report other
+//! errors in the same way. A rejection is interpreted as a value mismatch only if the history [says
+//! so explicitly](History::is_mismatch). A compare-and-set with an unknown outcome may have set the
+//! register at any point at which the register held the expected value.
 
 use crate::history::History;
 

@@ -1,7 +1,7 @@
-//! **counter**: a sum. Add changes it by a number, and read returns it.
+//! **counter**: a sum. Add changes the sum by a given amount, and read returns it.
 //!
-//! Sums forget in which order they came about, so that a search meets few states; what it has to find out is which of
-//! the additions of unknown outcome took place.
+//! A sum does not depend on the order of its additions, so a search encounters few states. Its main
+//! task is to determine which additions with unknown outcomes took effect.
 
 use crate::history::{Function, History, Value};
 
@@ -33,10 +33,11 @@ struct Counter {
     initial: Option<i128>,
 }
 
-/// Sums are wider than what is added: 2^32 operations can't overflow them.
+/// The state of a counter. The sum is wider than the amounts added, so 2^32 operations cannot
+/// overflow it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 struct Sum {
-    /// `None` where nobody knows.
+    /// The initial value, or `None` if it is unknown.
     initial: Option<i128>,
     added: i128,
 }
@@ -70,7 +71,7 @@ impl Object for Counter {
         }
     }
 
-    /// A read that found nothing found the initial value.
+    /// A read that returned nothing is treated as having found the initial value.
     fn apply(&self, state: &Sum, call: &Call) -> Option<Sum> {
         match (&call.function, call.returned()) {
             (Function::Add(amount), _) => Some(Sum {

@@ -1,8 +1,10 @@
-//! **lock**: one holder at a time. Acquire is acknowledged once the client holds the lock, and release gives it back; only
-//! its holder can (Knossos and Jepsen call this model `mutex`, and let anybody release).
+//! **lock**: a lock with one holder at a time. Acquire is acknowledged once the client holds the
+//! lock, and only the holder can release it. Knossos and Jepsen call this model `mutex`, and let
+//! any client release it.
 //!
-//! A holder is a session, so that a client goes on holding the lock when it continues as another process. An acquire of
-//! unknown outcome may have got the lock, and then keeps it from everybody until the same session releases it.
+//! The holder is a session, so a client keeps the lock when it continues as a different process. An
+//! acquire with an unknown outcome may have obtained the lock, in which case no other session can
+//! acquire the lock until its holder releases it.
 
 use crate::history::{Function, History, SessionId, Value};
 
@@ -39,7 +41,7 @@ struct Lock {
 enum Holder {
     Nobody,
     Session(SessionId),
-    /// Nobody knows who, if anybody.
+    /// It is unknown whether the lock is held and, if so, by which session.
     Any,
 }
 

@@ -1,4 +1,4 @@
-//! A model as the search sees it: states and calls are numbers.
+//! The search's view of a model, in which states and calls are numbers.
 
 use std::fmt::Debug;
 
@@ -7,23 +7,24 @@ use crate::history::{Function, Value};
 use super::table::{Table, mix};
 use super::{Call, Ending, Exchange, Object};
 
-/// A state of an object, numbered by first use.
+/// The number of an object's state, assigned in order of first use.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::checkers) struct StateId(pub(in crate::checkers) u32);
 
-/// A call with its ending, numbered by first use: two calls of one number can't be told apart.
+/// The number of a call and its outcome, assigned in order of first use. Calls with the same number
+/// are indistinguishable.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(in crate::checkers) struct CallId(pub(in crate::checkers) u32);
 
-/// The objects of one history: all keys share the numbers.
+/// The model for the objects of one history. All keys share the same numbering.
 pub(in crate::checkers) trait Machine: Debug {
-    /// Whether the model knows such a call; else what is wrong, as half a sentence.
+    /// Checks that the model supports the call. The error is a clause that describes the problem.
     fn understands(&self, call: &Call) -> Result<(), String>;
 
-    /// The number of a call that is understood.
+    /// Returns the number of a call, which the model must support.
     fn call(&mut self, call: Call) -> CallId;
 
-    /// What every object holds at first.
+    /// Returns the initial state of every object.
     fn initial(&self) -> StateId;
 
     /// See [`Object::apply`].
@@ -65,14 +66,14 @@ pub(in crate::checkers) trait Machine: Debug {
     /// See [`Object::keeps_to`].
     fn keeps_to(&self, state: StateId, call: CallId, goal: CallId) -> bool;
 
-    /// How many states there are so far.
+    /// Returns the number of distinct states so far.
     fn state_count(&self) -> usize;
 
-    /// How much memory they take.
+    /// Returns the memory used by the states, in bytes.
     fn size_bytes(&self) -> u64;
 }
 
-/// A [`Machine`] made of an [`Object`].
+/// A [`Machine`] that wraps an [`Object`].
 #[derive(Debug)]
 pub(super) struct Interned<O: Object> {
     object: O,
@@ -168,7 +169,8 @@ impl<O: Object> Machine for Interned<O> {
 
     fn step(&mut self, state: StateId, call: CallId) -> Option<StateId> {
         let known = &self.calls[call.0 as usize];
-        // What the model says of the call for all states needs no state to be looked at.
+        // If the model has declared the state that the call requires or produces, there is no need
+        // to apply the call.
         if known.demands.is_some() || known.leaves.is_some() {
             let found = known.demands.unwrap_or(state);
             let possible = found == state || self.object.is_any(self.get(state));
@@ -243,7 +245,8 @@ impl<O: Object> Machine for Interned<O> {
 
 fn hash_call(call: &Call) -> u64 {
     let name = call.function.name();
-    // The first two letters tell functions apart; what does not is compared anyway.
+    // The first two letters distinguish most functions, and any collision is resolved by the full
+    // comparison.
     let name = u64::from(name.as_bytes()[0]) << 8 | u64::from(name.as_bytes()[1]);
     let argument = match &call.function {
         Function::CompareAndSet { expected, new } => {

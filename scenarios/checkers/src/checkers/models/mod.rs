@@ -1,52 +1,60 @@
-//! Models: what the objects are that clients call.
+//! Models of the objects that clients operate on.
 //!
-//! A judge that searches for an order of the operations has to know what each of them would have returned there. That
-//! is a *sequential specification*: a state, and what becomes of it when one call after the other is made. A model is
-//! one; it knows nothing of concurrency, of time, or of who calls.
+//! A checker that searches for an order of operations needs to know what each operation would have
+//! returned at each point. A model provides this as a *sequential specification*, which defines a
+//! state and how each call affects it, one call at a time. A model knows nothing about concurrency,
+//! time or clients.
 //!
 //! ```text
 //!   cas-register      state      call                                   state after
 //!                     absent     write 1, acknowledged                  1
 //!                     1          cas [1, 2], acknowledged               2
-//!                     2          read, returned 1                       none: it can't have ended so here
-//!                     2          cas [2, 3], nobody knows how it ended  3
+//!                     2          read, returned 1                       none: impossible in this state
+//!                     2          cas [2, 3], outcome unknown            3
 //! ```
 //!
 //! | model | functions | state |
 //! |---|---|---|
 //! | [`register`] | read, write, delete | the value, or nothing |
-//! | [`cas-register`](cas_register) | those, and compare-and-set | the same |
+//! | [`cas-register`](cas_register) | read, write, delete, compare-and-set | the value, or nothing |
 //! | [`append-kv`](append_kv) | read, write, append | a text or a list |
-//! | [`set`] | insert, remove, contains, read, write | its elements, each once |
-//! | [`queue`] | enqueue, dequeue | its elements in order |
-//! | [`unordered-queue`](unordered_queue) | enqueue, dequeue | its elements, some of them perhaps taken |
+//! | [`set`] | insert, remove, contains, read, write | the distinct elements |
+//! | [`queue`] | enqueue, dequeue | the elements in order |
+//! | [`unordered-queue`](unordered_queue) | enqueue, dequeue | the elements, some of which may have been taken |
 //! | [`counter`] | add, read | the sum |
-//! | [`lock`] | acquire, release | who holds it |
+//! | [`lock`] | acquire, release | the holder |
 //!
-//! # What a model says
+//! # What a model defines
 //!
-//! - Which calls it [understands](Object::understands): a function that it lacks and a value of another shape are bad
-//!   input. Nothing is guessed.
-//! - The state [after](Object::apply) a call that ended in a known way, or `None` where it could not have; and after one
-//!   whose end nobody knows, which is assumed to have had its effect (that it had none is not the model's business).
-//! - What a call would have [answered](Object::answer): told to people when it answered something else.
-//! - Three things that let a search give up early, each of them optional and none of them needed for the verdict: the
+//! - The calls that it [understands](Object::understands). An unknown function or a value of the
+//!   wrong shape is invalid input, and nothing is guessed.
+//! - The state [after](Object::apply) a call with a known outcome, or `None` if that outcome is
+//!   impossible. A call with an unknown outcome is assumed to have taken effect. The possibility
+//!   that it did not is handled outside the model.
+//! - The [response](Object::answer) that a call would have given, which is shown to the user when
+//!   the actual response differs.
+//! - Three optional hints that let a search prune early but do not affect the verdict. They are the
 //!   only state in which a call [can happen](Object::demands), the state that it always
-//!   [leaves](Object::leaves), and whether a state can still [grow](Object::grows) into what a later read returned.
-//! - What it [puts in or takes out](Object::exchange), if the object is a queue: then there is often no need to search.
+//!   [produces](Object::leaves), and whether a state can still [grow](Object::grows) into a later
+//!   read's result.
+//! - For a queue, the element that a call [adds or removes](Object::exchange), which often makes a
+//!   search unnecessary.
 //!
-//! Where nobody knows what an object [held at first](InitialState::Any), a state says what is known of it: a text of which
-//! only the end is known, a set of which some elements are. It stands for everything that the object may hold, and what a
-//! call returns narrows it down. So the search tries no initial values.
+//! If an object's [initial value](InitialState::Any) is unknown, a state represents partial
+//! knowledge, such as a text with a known suffix or a set with some known elements. It stands for
+//! every value that the object may hold, and each call's result narrows it down. The search
+//! therefore never has to try initial values.
 //!
-//! A call that *failed* never happened, so no model ever sees one. A compare-and-set that is known to be refused for what the
-//! register held is another matter: it happened, [changed nothing](Ending::Mismatch), and says what the register did not hold.
+//! A *failed* call never happened, so models never see one. The exception is a compare-and-set that
+//! is known to have been rejected because of the register's value. Such a call did happen, [changed
+//! nothing](Ending::Mismatch), and reveals a value that the register did not hold.
 //!
-//! # How the search sees it
+//! # Interface to the search
 //!
-//! The search never touches a state. A [`Machine`] gives each distinct state and each distinct call a number, in the
-//! order of first use, and the search moves numbers about. That keeps what it remembers small, makes states comparable
-//! at once, and leaves to a model nothing but its own rules: one small file, and one line in the [`CATALOG`].
+//! The search never handles states directly. A [`Machine`] numbers each distinct state and call in
+//! order of first use, and the search works with those numbers. This keeps the search's memory
+//! small and makes states quick to compare. A model then needs only its own rules, in one small
+//! file, and one line in the [`CATALOG`].
 
 mod append_kv;
 mod cas_register;
@@ -68,21 +76,22 @@ use crate::history::{Function, History, SessionId, Value};
 
 use super::{InitialState, Model, Setting};
 
-/// Makes the machine for the objects of a history.
+/// A function that creates the machine for the objects in a history.
 pub(super) type MakeMachine = fn(&Setting, &History) -> Result<Box<dyn Machine>, String>;
 
-/// A model, by name.
+/// An entry in the catalog of models.
 #[derive(Debug)]
 pub struct ModelEntry {
-    /// Which one.
+    /// The model that this entry describes.
     pub model: Model,
-    /// Its name, as commands and scenarios use it.
+    /// The model's name in commands and scenarios.
     pub name: &'static str,
-    /// What its objects do, in one sentence.
+    /// A one-sentence description of the model's objects.
     pub promise: &'static str,
-    /// The functions that it knows, by their names in the native format.
+    /// The functions that the model supports, by their names in the native format.
     pub functions: &'static [&'static str],
-    /// A machine for the objects of a history. The error says what is wrong with the initial value.
+    /// Creates a machine for the objects in a history, or returns a description of why the initial
+    /// value is invalid.
     pub(super) machine: MakeMachine,
 }
 
@@ -98,19 +107,19 @@ pub static CATALOG: &[ModelEntry] = &[
     lock::ENTRY,
 ];
 
-/// The model of this name.
+/// Returns the model with the given name.
 pub fn find(name: &str) -> Option<&'static ModelEntry> {
     CATALOG.iter().find(|entry| entry.name == name)
 }
 
-/// All of them, for tests that hold for each.
+/// Iterates over all models, for tests that apply to each.
 #[cfg(test)]
 pub(super) fn all() -> impl Iterator<Item = Model> {
     CATALOG.iter().map(|entry| entry.model)
 }
 
 impl Model {
-    /// Its entry in the [`CATALOG`].
+    /// Returns the model's entry in the [`CATALOG`].
     pub fn entry(self) -> &'static ModelEntry {
         CATALOG
             .iter()
@@ -118,34 +127,34 @@ impl Model {
             .expect("every model is in the catalog")
     }
 
-    /// Its name in the [`CATALOG`].
+    /// Returns the model's name in the [`CATALOG`].
     pub fn name(self) -> &'static str {
         self.entry().name
     }
 }
 
-/// A call, and how it ended.
+/// A call and its outcome.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) struct Call {
     pub(super) function: Function,
     pub(super) ending: Ending,
-    /// Who calls, where that makes a difference: only who holds a lock can release it.
+    /// The calling session, if it matters. For example, only the holder of a lock can release it.
     pub(super) caller: Option<SessionId>,
 }
 
-/// How a call ended that took effect.
+/// The outcome of a call that took effect.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Ending {
-    /// It was acknowledged, and returned this.
+    /// The call was acknowledged and returned this value.
     Returned(Option<Value>),
-    /// Nobody knows what it returned.
+    /// The call's result is unknown.
     Unknown,
-    /// It changed nothing, since the object held something else than it expected.
+    /// The call changed nothing, because the object did not hold the expected value.
     Mismatch,
 }
 
 impl Call {
-    /// What it returned, where that is known.
+    /// Returns the call's result, if it is known.
     pub(super) fn returned(&self) -> Option<&Option<Value>> {
         match &self.ending {
             Ending::Returned(value) => Some(value),
@@ -154,21 +163,21 @@ impl Call {
     }
 }
 
-/// What a call does to a queue.
+/// The effect of a call on a queue.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Exchange<'a> {
-    /// It puts an element in.
+    /// The call adds this element.
     Put(&'a Value),
-    /// It took this element out.
+    /// The call removed this element.
     Took(&'a Value),
-    /// It found nothing to take.
+    /// The call found the queue empty.
     FoundNothing,
-    /// It took an element out, or found nothing, and nobody knows which.
+    /// The call either removed an unknown element or found the queue empty.
     Unknown,
 }
 
 impl<'a> Exchange<'a> {
-    /// Of an enqueue or a dequeue.
+    /// Returns the effect of an enqueue or a dequeue.
     fn of(call: &'a Call) -> Self {
         match (&call.function, call.returned()) {
             (Function::Enqueue(element), _) => Self::Put(element),
@@ -179,93 +188,103 @@ impl<'a> Exchange<'a> {
     }
 }
 
-/// The rules of one object: a sequential specification.
+/// The sequential specification of one object.
 pub(super) trait Object: Debug {
-    /// What an object holds.
+    /// The state of the object.
     type State: Clone + Eq + Debug;
 
-    /// What it holds before the first call.
+    /// Returns the state before the first call.
     fn initial(&self) -> Self::State;
 
-    /// Whether it knows the function and the shape of its values; else what is wrong, as half a sentence.
+    /// Checks that the model supports the call's function and the shape of its values. The error is
+    /// a clause that describes the problem.
     fn understands(&self, call: &Call) -> Result<(), String>;
 
-    /// What it holds after the call, or `None` where the call could not have ended so (or, where nobody knows how it
-    /// ended, could not have had an effect). Calls are understood.
+    /// Returns the state after the call, or `None` if its outcome is impossible in this state. If
+    /// the outcome is unknown, `None` means that the call could not have taken effect. The call
+    /// must be one that the model understands.
     fn apply(&self, state: &Self::State, call: &Call) -> Option<Self::State>;
 
-    /// What a call of this function returns in this state. For a compare-and-set: what the register holds.
+    /// Returns the result of calling `function` in this state. For a compare-and-set, this is the
+    /// register's value.
     fn answer(&self, state: &Self::State, function: &Function) -> Option<Value>;
 
-    /// A hash of the state: fixed, and equal for equal states.
+    /// Returns a deterministic hash of the state, which is equal for equal states.
     fn digest(&self, state: &Self::State) -> u64;
 
-    /// About how much memory one more state takes.
+    /// Returns the approximate extra memory needed to store this state, given the states already
+    /// stored.
     fn size_bytes(&self, state: &Self::State) -> u64;
 
-    /// Whether the call never changes anything, wherever it can happen.
+    /// Returns whether the call is read-only in every state in which it can happen.
     fn only_asks(&self, call: &Call) -> bool {
         !call.function.is_update()
     }
 
-    /// The one state in which the call can happen, where there is only one. A model that says so for any call says for
-    /// every call what it [leaves](Self::leaves).
+    /// Returns the state in which the call can happen, if there is exactly one. A model that
+    /// implements this method for any call must also report the state that each call
+    /// [produces](Self::leaves).
     fn demands(&self, _call: &Call) -> Option<Self::State> {
         None
     }
 
-    /// The state that the call leaves behind whatever was before, where there is one and the call changes anything.
+    /// Returns the state that the call produces regardless of the previous state, if there is one
+    /// and the call is not read-only.
     fn leaves(&self, _call: &Call) -> Option<Self::State> {
         None
     }
 
-    /// Whether a state stands for all that the object may hold, since nobody knows which it is. A call that
-    /// [demands](Self::demands) a state can happen there, and shows that it was that one.
+    /// Returns whether `state` is the unknown state, which stands for any value. A call that
+    /// [requires](Self::demands) a particular state can happen in the unknown state, and reveals
+    /// that the required state was the actual one.
     fn is_any(&self, _state: &Self::State) -> bool {
         false
     }
 
-    /// For objects that hand out what was put in, each element once: what the call does. An object
-    /// that says so of one call says so of all.
+    /// Returns the call's effect, for queue-like objects that return each added element once. An
+    /// object that implements this method for one call must implement it for all calls.
     fn exchange<'a>(&self, _call: &'a Call) -> Option<Exchange<'a>> {
         None
     }
 
-    /// For such objects: what is in them at first, in order; `None` where nobody knows.
+    /// Returns the initial elements of a queue-like object in order, or `None` if they are unknown.
     fn elements(&self) -> Option<Vec<Value>> {
         Some(Vec::new())
     }
 
-    /// For such objects: whether they hand out their elements in the order in which they came.
+    /// Returns whether a queue-like object returns its elements in the order in which they were
+    /// added.
     fn keeps_order(&self) -> bool {
         true
     }
 
-    /// Whether the call only ever adds to a state, so that what has grown past a read's result never comes back to it.
+    /// Returns whether the call only ever adds to the state. Once such calls have grown the state
+    /// past a read's result, they can never bring it back to that result.
     fn grows(&self, _call: &Call) -> bool {
         false
     }
 
-    /// For calls that return the whole of a state to which others [add](Self::grows): how much it is. States that grow
-    /// meet reads in the order of this number.
+    /// Returns the size of the call's result, if the call reads the whole of a state that other
+    /// calls [add to](Self::grows). As the state grows, it matches these reads in order of size.
     fn goal(&self, _call: &Call) -> Option<u64> {
         None
     }
 
-    /// Whether a state can grow, by calls that only add, into one in which `goal` is answered as it was. `true` where
-    /// nobody can say.
+    /// Returns whether calls that only add to the state can transform it so that the read `goal`
+    /// returns its recorded result. Returns `true` if this is unknown.
     fn reaches(&self, _state: &Self::State, _goal: &Call) -> bool {
         true
     }
 
-    /// Whether the state that `call` leaves could still grow into the goal, where `state` can: asked before the call is
-    /// made, and cheap. `true` where nobody can say.
+    /// Returns whether the state after `call` could still grow to match the read `goal`, given that
+    /// `state` can. This is a cheap check made before applying the call. Returns `true` if the
+    /// answer is unknown.
     fn keeps_to(&self, _state: &Self::State, _call: &Call, _goal: &Call) -> bool {
         true
     }
 }
 
-/// `the model queue has no read; it knows enqueue, dequeue`.
+/// Returns an error message such as `the model queue has no read; it knows enqueue, dequeue`.
 fn unknown_function(entry: &ModelEntry, function: &Function) -> String {
     format!(
         "the model {} has no {}; it supports {}",
@@ -275,7 +294,8 @@ fn unknown_function(entry: &ModelEntry, function: &Function) -> String {
     )
 }
 
-/// What an object (`a queue`) holds at first: as the setting says, if that is known and has the right shape.
+/// Returns an object's initial state from the settings, if it is known, after checking its shape.
+/// `object` names the object in errors, as in `a queue`.
 fn initial_of<'a, T: Default>(
     setting: &'a Setting,
     object: &str,
@@ -289,7 +309,8 @@ fn initial_of<'a, T: Default>(
     read(value).ok_or_else(|| wrong_shape(&what, shape, Some(value)))
 }
 
-/// Half a sentence about a value of the wrong shape: `a counter's read returns a number, and not "a"`.
+/// Returns a clause that describes a value of the wrong shape, such as
+/// `a counter's read returns a number, and not "a"`.
 fn wrong_shape(what: &str, expected: &str, value: Option<&Value>) -> String {
     let found = super::story::quote_or_nothing(value);
     format!("{what} {expected}, not {found}")

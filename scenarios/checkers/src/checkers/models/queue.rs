@@ -1,12 +1,14 @@
-//! **queue**: first in, first out. Enqueue puts an element at the end; dequeue takes the first one and returns it, or
-//! returns nothing where the queue is empty (*Herlihy and Wing 1990, section 2*).
+//! **queue**: a first-in, first-out queue. Enqueue adds an element at the end. Dequeue removes and
+//! returns the first element, or returns nothing if the queue is empty (*Herlihy and Wing 1990,
+//! section 2*).
 //!
-//! Where no element is put in twice, linearizability is decided [without a search](crate::checkers::linearizable), however
-//! many clients there are. Where one is, nothing tells the search early in which order elements went in, so it has to try
-//! orders of enqueues that overlapped until a dequeue shows which of them were wrong. That is quick for a few clients at
-//! a time; long histories of many busy ones end at the budget, undecided.
+//! If no element is enqueued twice, linearizability is decided [without a
+//! search](crate::checkers::linearizable), for any number of clients. Otherwise, the search has no
+//! early evidence of the order in which elements were enqueued. It must try the orders of
+//! overlapping enqueues until a dequeue rules some out. This is fast for a few concurrent clients,
+//! but long histories with many busy clients exhaust the budget and are undecided.
 //!
-//! A dequeue of unknown outcome may have taken an element that nobody ever sees.
+//! A dequeue with an unknown outcome may have removed an element that no client ever sees.
 
 use imbl::Vector;
 
@@ -45,11 +47,13 @@ struct Queue {
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Waiting {
-    /// A polynomial in the elements' hashes, the last one's factor being 1.
+    /// A polynomial hash of the elements, in which the last element has a factor of 1.
     digest: u64,
     elements: Vector<Value>,
-    /// Where nobody knows what was there at first. Then other elements may stand before these; or they are gone, and so many of
-    /// these are too, for one of these numbers. That none of these is gone is possible in any case.
+    /// `Some` if the initial contents are unknown. In that case, unknown elements may still precede
+    /// `elements`, or they may all have been removed along with the first few of `elements`. The
+    /// vector lists the possible numbers of known elements removed. Zero is always possible and is
+    /// not listed.
     gone: Option<Vec<u32>>,
 }
 
@@ -61,7 +65,8 @@ impl Waiting {
         self.elements.push_back(element.clone());
     }
 
-    /// The same after a dequeue that returned this, where nobody knows what was there at first.
+    /// Returns the state after a dequeue with the result `returned`, if the initial contents are
+    /// unknown.
     fn taken(&self, gone: &[u32], returned: Option<&Option<Value>>) -> Option<Self> {
         let len = u32::try_from(self.elements.len()).expect("fewer elements than operations");
         let counts = || std::iter::once(0).chain(gone.iter().copied());
@@ -149,7 +154,7 @@ impl Object for Queue {
         state.digest
     }
 
-    /// Queues share what they have in common: one more costs a path in a tree.
+    /// Queues share structure, so each additional state costs only one path in a tree.
     fn size_bytes(&self, state: &Waiting) -> u64 {
         64 + 24 * state.elements.len().min(64) as u64
     }

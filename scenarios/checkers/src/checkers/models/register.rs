@@ -1,9 +1,10 @@
-//! **register**: one value. *Herlihy and Wing, Linearizability: A Correctness Condition for Concurrent Objects, ACM
-//! TOPLAS 12(3), 1990, section 2: a register is read and written.* Delete leaves it absent, as a read of nothing finds
-//! it.
+//! **register**: a single value that can be read and written. See *Herlihy and Wing,
+//! Linearizability: A Correctness Condition for Concurrent Objects, ACM TOPLAS 12(3), 1990, section
+//! 2.* A delete makes the value absent, and a read then returns nothing.
 //!
-//! A read can happen in one state only, and a write leaves the same state whatever was before. So a search knows at any
-//! time whether what a later read must find can still come about.
+//! A read can happen in only one state, and a write produces the same state regardless of the
+//! previous one. A search therefore always knows whether the state that a later read requires can
+//! still be produced.
 
 use crate::history::{Function, History, Value};
 
@@ -30,15 +31,16 @@ fn machine(setting: &Setting, _: &History) -> Result<Box<dyn Machine>, String> {
 #[derive(Debug)]
 pub(super) struct Register {
     pub(super) initial: Held,
-    /// This model's, or that of the one that has a compare-and-set too.
+    /// The catalog entry of either this model or the compare-and-set register.
     pub(super) entry: &'static ModelEntry,
-    /// Whether a compare-and-set may have found anything but one value. Any update may have helped it then, so that nothing
-    /// can be said of calls without looking at states.
+    /// Whether any compare-and-set is known to have found a value other than the expected one. Any
+    /// update could then have caused the mismatch, so calls cannot be described without examining
+    /// states.
     pub(super) has_mismatches: bool,
 }
 
 impl Register {
-    /// The one state in which a call can happen, if there is only one.
+    /// Returns the state in which a call can happen, if there is exactly one.
     fn found(&self, call: &Call) -> Option<Option<Value>> {
         match (&call.function, &call.ending) {
             (Function::Read, Ending::Returned(value)) => Some(value.clone()),
@@ -48,13 +50,13 @@ impl Register {
         }
     }
 
-    /// The state after a call, if it changes anything.
+    /// Returns the state after a call, if the call changes anything.
     fn left(&self, call: &Call) -> Option<Option<Value>> {
         match (&call.function, &call.ending) {
             (_, Ending::Mismatch) => None,
             (Function::Write(value), _) => Some(Some(value.clone())),
             (Function::Delete, _) => Some(None),
-            // One that sets what it expects changes nothing.
+            // A compare-and-set whose new value equals the expected value changes nothing.
             (Function::CompareAndSet { expected, new }, _) => {
                 (expected.as_ref() != Some(new)).then(|| Some(new.clone()))
             }
@@ -63,12 +65,13 @@ impl Register {
     }
 }
 
-/// What a register holds.
+/// The state of a register.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Held {
-    /// This, or nothing.
+    /// The register is known to hold this value, or is known to be empty.
     Known(Option<Value>),
-    /// Nobody knows what: it was there at first, and nobody has read it. It is none of these, in order.
+    /// An unknown initial value that has not been read. The sorted list gives the values that have
+    /// been ruled out.
     Any(Vec<Option<Value>>),
 }
 
@@ -80,7 +83,7 @@ impl Held {
         }
     }
 
-    /// It turns out to be this, if that is possible.
+    /// Returns the state after learning that the register holds `value`, if that is possible.
     fn found(&self, value: Option<Value>) -> Option<Self> {
         let possible = match self {
             Self::Known(held) => *held == value,
@@ -89,7 +92,8 @@ impl Held {
         possible.then_some(Self::Known(value))
     }
 
-    /// It turns out to be something else, if that is possible.
+    /// Returns the state after learning that the register does not hold `value`, if that is
+    /// possible.
     fn is_not(&self, value: &Option<Value>) -> Option<Self> {
         match self {
             Self::Known(held) => (held != value).then(|| self.clone()),
@@ -155,7 +159,8 @@ impl Object for Register {
         (size_of::<Held>() + others) as u64
     }
 
-    /// With mismatches no call [demands](Object::demands) a state, and so none shows which it was.
+    /// If the history contains compare-and-set mismatches, no call [requires](Object::demands) a
+    /// particular state, so no call can reveal the unknown state in that way.
     fn is_any(&self, state: &Held) -> bool {
         matches!(state, Held::Any(_)) && !self.has_mismatches
     }

@@ -1,7 +1,8 @@
-//! **set**: elements, each once. Insert and remove change it and return nothing that is judged, contains asks for one
-//! element, read returns them all in any order, write replaces them all.
+//! **set**: a collection of distinct elements. Insert and remove change the set, and their results
+//! are not checked. Contains tests for one element, read returns all elements in any order, and
+//! write replaces them all.
 //!
-//! A key that holds nothing, and one that holds the empty set, are the same.
+//! An absent key is equivalent to an empty set.
 
 use imbl::OrdSet;
 
@@ -38,10 +39,10 @@ struct Set {
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 struct Elements {
-    /// The sum of the elements' hashes, which does not hang on the order in which they came.
+    /// The sum of the elements' hashes, which does not depend on their insertion order.
     digest: u64,
     elements: OrdSet<Value>,
-    /// Where nobody knows what else is there: the elements that surely are not.
+    /// The elements known to be absent, if the set may contain unknown elements.
     missing: Option<OrdSet<Value>>,
 }
 
@@ -80,7 +81,8 @@ impl Elements {
         after
     }
 
-    /// What is known once a read has listed all of them, and each once; `None` where that can't be.
+    /// Returns the state after a read has listed every element exactly once, or `None` if that
+    /// result is impossible.
     fn listed(&self, listed: &[Value]) -> Option<Self> {
         let Some(missing) = &self.missing else {
             let are_all = listed.len() == self.elements.len() && Self::of(listed) == *self;
@@ -93,7 +95,8 @@ impl Elements {
         is_possible.then_some(all)
     }
 
-    /// What is known once it was said whether an element is there; `None` where that can't be.
+    /// Returns the state after learning whether `element` is present, or `None` if that result is
+    /// impossible.
     fn told(&self, element: &Value, is_there: bool) -> Option<Self> {
         let knows_missing = match &self.missing {
             None => true,
@@ -168,7 +171,7 @@ impl Object for Set {
         state.digest
     }
 
-    /// Sets share what they have in common: one more costs a path in a tree.
+    /// Sets share structure, so each additional state costs only one path in a tree.
     fn size_bytes(&self, state: &Elements) -> u64 {
         64 + 24 * state.elements.len().min(64) as u64
     }

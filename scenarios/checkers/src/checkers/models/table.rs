@@ -1,21 +1,23 @@
-//! A hash table of numbers, for what a search remembers.
+//! A hash table of numbers, which a search uses for memoisation.
 //!
-//! What the numbers stand for is kept by the owner; the table is asked with a hash and a closure that compares. Nobody
-//! can walk it, so no hash order can leak, and hashes are fixed, so a search takes the same course everywhere.
+//! The owner stores the entries that the numbers represent, and looks them up with a hash and a
+//! comparison closure. The table cannot be iterated, so its hash order is not observable. Hashes
+//! are deterministic, so a search proceeds identically on every platform.
 
 const EMPTY: u32 = u32::MAX;
 const SLOTS_MIN: usize = 64;
 
-/// The table. Numbers below `u32::MAX` go in, and never out.
+/// An insert-only hash table of numbers below `u32::MAX`.
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Table {
-    /// Beside each number the lower half of its hash, which spares most comparisons and all hashing on growth.
+    /// The slots, each holding a number and the upper half of its hash. Storing the hash avoids
+    /// most comparisons, and avoids rehashing when the table grows.
     slots: Vec<(u32, u32)>,
     used: usize,
 }
 
 impl Table {
-    /// The number whose entry hashes to `hash` and that `is_it`.
+    /// Returns the number whose entry hashes to `hash` and satisfies `is_it`.
     pub(crate) fn find(&self, hash: u64, is_it: impl Fn(u32) -> bool) -> Option<u32> {
         if self.slots.is_empty() {
             return None;
@@ -31,7 +33,7 @@ impl Table {
         }
     }
 
-    /// Adds a number that is not there.
+    /// Inserts a number that is not yet in the table.
     pub(crate) fn insert(&mut self, hash: u64, number: u32) {
         if (self.used + 1) * 2 > self.slots.len() {
             let count = (self.slots.len() * 2).max(SLOTS_MIN);
@@ -46,7 +48,7 @@ impl Table {
         self.used += 1;
     }
 
-    /// How much memory it takes.
+    /// Returns the table's size in memory, in bytes.
     pub(crate) fn size_bytes(&self) -> u64 {
         self.slots.len() as u64 * 8
     }
@@ -59,7 +61,7 @@ impl Table {
         self.slots[at] = (number, short);
     }
 
-    /// The count of slots is a power of two.
+    /// Returns the first slot to probe. The number of slots is a power of two.
     fn first(&self, short: u32) -> usize {
         short as usize & (self.slots.len() - 1)
     }
@@ -69,7 +71,7 @@ impl Table {
     }
 }
 
-/// Mixes two numbers into one hash: the finalizer of SplitMix64.
+/// Combines two numbers into one hash, using the SplitMix64 finalizer.
 pub(crate) fn mix(one: u64, other: u64) -> u64 {
     let mut z = one ^ other.wrapping_mul(0x9E37_79B9_7F4A_7C15);
     z = (z ^ (z >> 30)).wrapping_mul(0xBF58_476D_1CE4_E5B9);
@@ -77,7 +79,7 @@ pub(crate) fn mix(one: u64, other: u64) -> u64 {
     z ^ (z >> 31)
 }
 
-/// The upper half: what multiplication has mixed best.
+/// Returns the upper half of the hash, which multiplication mixes best.
 fn shorten(hash: u64) -> u32 {
     (hash >> 32) as u32
 }

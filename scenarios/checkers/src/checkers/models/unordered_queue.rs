@@ -1,22 +1,25 @@
-//! **unordered-queue**: what was put in is handed out once, in any order. Many queues promise no more, and Jepsen recommends
-//! this model for them. A dequeue returns nothing only where nothing is left.
+//! **unordered-queue**: a queue that returns each enqueued element once, in any order. Many queues
+//! guarantee no more than this, and Jepsen recommends this model for them. A dequeue returns
+//! nothing only if the queue is empty.
 //!
-//! Where no element is put in twice, linearizability is decided [without a search](crate::checkers::linearizable), as for
-//! [queues](super::queue) that keep their order.
+//! If no element is enqueued twice, linearizability is decided [without a
+//! search](crate::checkers::linearizable), as it is for ordered [queues](super::queue).
 //!
-//! # Dequeues that took nobody knows what
+//! # Dequeues with unknown results
 //!
-//! A state does not say which element such a *taker* took. It keeps elements in layers, each with the takers that came after
-//! it, and before the next one:
+//! A dequeue with an unknown result is called a *taker*, and a state does not record which element
+//! it removed. Instead, the state keeps elements in layers. Each layer counts the takers that came
+//! after it and before the next layer:
 //!
 //! ```text
-//!   enqueue a, enqueue b, ?, enqueue c       {a b} 1 taker, {c} none        the taker has a or b
-//!   … dequeue b                              {a} 1 taker, {c} none          so it has a: only c is left
+//!   enqueue a, enqueue b, ?, enqueue c       {a b} 1 taker, {c} none        the taker removed a or b
+//!   … dequeue b                              {a} 1 taker, {c} none          so it removed a, and only c is left
 //! ```
 //!
-//! A taker has an element of its own layer or an earlier one. That is possible as long as the first so many layers hold no
-//! fewer elements than they have takers (Hall 1935). Of several equal elements the latest is handed out, since fewer takers
-//! could have it.
+//! A taker removed an element from its own layer or an earlier one. This is possible as long as
+//! every prefix of the layers has at least as many elements as takers (Hall 1935). If several
+//! elements are equal, a dequeue removes the latest, since fewer takers could have removed that
+//! one.
 
 use imbl::{OrdMap, Vector};
 
@@ -53,22 +56,22 @@ struct UnorderedQueue {
     elements: Vec<Value>,
 }
 
-/// What was put in and not handed out.
+/// The elements that have been enqueued and not yet returned.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Bag {
     /// The sum of the elements' hashes.
     digest: u64,
     layers: Vector<Layer>,
-    /// Whether there may be anything else, too, since nobody knows what was there at first.
+    /// Whether the queue may also hold unknown elements, because its initial contents are unknown.
     holds_others: bool,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 struct Layer {
-    /// How often each element is there.
+    /// The number of occurrences of each element.
     elements: OrdMap<Value, u32>,
     count: u32,
-    /// How many dequeues came after these elements and took nobody knows what.
+    /// The number of dequeues with unknown results that came after these elements.
     takers: u32,
 }
 
@@ -87,7 +90,8 @@ impl Bag {
         self.digest = self.digest.wrapping_add(hash(element));
     }
 
-    /// How many elements of each layer and those before it no taker has.
+    /// Yields, for each layer, the number of elements remaining in that layer and all earlier
+    /// layers after subtracting the dequeues with unknown results.
     fn left(&self) -> impl Iterator<Item = u32> + '_ {
         self.layers.iter().scan(0_u32, |left, layer| {
             *left = (*left + layer.count).saturating_sub(layer.takers);
@@ -95,13 +99,14 @@ impl Bag {
         })
     }
 
-    /// What is left when this was handed out; `None` where it can't have been.
+    /// Returns the state after `element` is dequeued, or `None` if that is impossible.
     fn without(&self, element: &Value) -> Option<Self> {
         let mut layers = self.layers.iter();
         let Some(index) = layers.rposition(|layer| layer.elements.contains_key(element)) else {
             return self.holds_others.then(|| self.clone());
         };
-        // Where takers may have had something else, they had.
+        // If the dequeues with unknown results could have removed unknown elements instead, assume
+        // that they did.
         if !self.holds_others && self.left().skip(index).any(|left| left == 0) {
             return None;
         }
@@ -119,7 +124,8 @@ impl Bag {
         Some(after)
     }
 
-    /// What is left when somebody took one of the elements, if there are any.
+    /// Returns the state after a dequeue with an unknown result, which removed an element if there
+    /// was one.
     fn with_taker(&self) -> Self {
         let mut after = self.clone();
         if let Some(last) = after.layers.back_mut() {
@@ -129,7 +135,7 @@ impl Bag {
         after
     }
 
-    /// Leaves out the layers of which surely nothing is left.
+    /// Drops the layers that are certainly empty.
     fn forget_taken(&mut self) {
         let gone = match self.holds_others {
             true => self
@@ -153,7 +159,8 @@ impl Bag {
         }
     }
 
-    /// Whether nothing may be left: each element has a taker that came after it.
+    /// Returns whether the queue may be empty. This requires each element to be matched by a later
+    /// dequeue with an unknown result.
     fn may_be_empty(&self) -> bool {
         let mut free = 0;
         self.layers.iter().rev().all(|layer| {
@@ -208,7 +215,7 @@ impl Object for UnorderedQueue {
         false
     }
 
-    /// One of those that may be next.
+    /// Returns one of the elements that could be dequeued next.
     fn answer(&self, state: &Bag, _: &Function) -> Option<Value> {
         let mut elements = state.layers.iter().flat_map(|layer| layer.elements.keys());
         elements.next().cloned()
@@ -218,7 +225,7 @@ impl Object for UnorderedQueue {
         state.digest
     }
 
-    /// Queues share what they have in common: one more costs a path in a tree.
+    /// Queues share structure, so each additional state costs only one path in a tree.
     fn size_bytes(&self, state: &Bag) -> u64 {
         64 * (1 + state.layers.len() as u64)
     }

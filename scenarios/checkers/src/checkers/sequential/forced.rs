@@ -1,41 +1,47 @@
-//! What must come first, in every order that explains the history.
+//! Computes the orderings that must hold in every order that explains the history.
 //!
-//! It is known of registers whose values are written once. There each read names its write, and the following holds in
-//! every sequential order `<`, for two writes `w` and `v` of one key and a read `r` that returned `w`'s value:
+//! These can be derived for registers whose values are written only once, so that each read
+//! identifies its write. For two writes `w` and `v` to the same key, and a read `r` that returned
+//! the value of `w`, the following rules hold in every sequential order `<`:
 //!
-//! - an operation that ended before another one of its session began: the one `<` the other;
-//! - `w < r`;
-//! - if `v < r`, then `v < w`: otherwise `v` would have overwritten what `r` found;
-//! - if `w < v`, then `r < v`: for the same reason.
+//! - If an operation `a` ended before an operation `b` of the same session began, then `a < b`.
+//! - `w < r`.
+//! - If `v < r`, then `v < w`, because otherwise `v` would have overwritten the value that `r`
+//!   found.
+//! - If `w < v`, then `r < v`, for the same reason.
 //!
-//! A read of the initial value comes before every write of its key. These rules are applied until nothing new follows.
-//! Where something then comes before itself, there is no order. Gibbons and Korach (1997, section 4.3) call it the closure
-//! of the constraints; Bouajjani, Enea, Guerraoui and Hamza (*On Verifying Causal Consistency*, POPL 2017) show that
-//! *causal convergence* falls exactly when the first three rules, with the third one's premise taken from causality alone,
-//! lead to a cycle; so whatever violates that is found here too, and more.
+//! In addition, a read of the initial value precedes every write to its key. These rules are
+//! applied until they reach a fixed point. If an operation then precedes itself, no order exists.
+//! Gibbons and Korach (1997, section 4.3) call this the closure of the constraints. Bouajjani,
+//! Enea, Guerraoui and Hamza (*On Verifying Causal Consistency*, POPL 2017) show that *causal
+//! convergence* is violated exactly when the first three rules lead to a cycle, with the third
+//! rule's premise taken from causality alone. This module therefore finds every such violation, and
+//! others too.
 //!
-//! No cycle does not prove that there is an order: two pairs of writes may exclude each other's orders. That is left to the
-//! search, which goes by what must come first.
+//! The absence of a cycle does not prove that an order exists, because the possible orders of two
+//! pairs of writes may exclude each other. That case is left to the search, which uses the forced
+//! orderings as constraints.
 //!
-//! *Complexity.* Operations are sets of bits, so that one round takes O(n · e / 64) for n operations with e pairs of
-//! neighbours, and rounds are few. It is left out for histories of more than [`OPERATIONS_MAX`] operations, whose sets would
-//! not fit into memory.
+//! *Complexity.* Sets of operations are bit sets, so one round takes O(n · e / 64) time for n
+//! operations and e edges, and few rounds are needed. This step is skipped for histories with more
+//! than [`OPERATIONS_MAX`] operations, whose sets would not fit in memory.
 
 use super::registers::{Cluster, Register, Registers};
 
-/// Sets of so many operations take 32 MB in each direction.
+/// The maximum number of operations. At this size, the sets take 32 MB in each direction.
 pub(super) const OPERATIONS_MAX: usize = 16_384;
 
-/// What is known of the order.
+/// The result of computing the forced orderings.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(super) enum Forced {
-    /// It contradicts itself: there is none.
+    /// The constraints are contradictory, so no order exists.
     Contradiction,
-    /// Pairs of items of which the first comes first.
+    /// Pairs of items in which the first must precede the second.
     Pairs(Vec<(u32, u32)>),
 }
 
-/// Applies the rules to registers of so many items; `None` where these are too many.
+/// Applies the rules to registers with `items` items in total. Returns `None` if there are too many
+/// items.
 pub(super) fn find(items: usize, registers: &Registers) -> Option<Forced> {
     if items > OPERATIONS_MAX {
         return None;
@@ -68,17 +74,18 @@ pub(super) fn find(items: usize, registers: &Registers) -> Option<Forced> {
     }
 }
 
-/// What is known of a register so far.
+/// The known relationships between a register's writes and reads.
 ///
-/// Where it may have held at first what somebody writes, a read of that value is known to have found the write only if some
-/// other write surely comes before the read, and so after the beginning.
+/// If a written value could also be the initial value, a read of that value is ambiguous. The read
+/// is known to have observed the write only if some other write definitely precedes the read, and
+/// so has replaced the initial value.
 struct Known {
     clusters: Vec<Names>,
-    /// Clusters whose reads may have found the initial value.
+    /// The clusters whose reads may have found the initial value.
     open: Vec<Names>,
 }
 
-/// A write, and the reads that surely found it.
+/// A write and the reads that definitely returned its value.
 struct Names {
     write: u32,
     reads: Vec<u32>,
@@ -116,7 +123,8 @@ impl Known {
         }
     }
 
-    /// Reads that come after a write have found one.
+    /// Resolves ambiguous reads that follow some write, since they cannot have found the initial
+    /// value.
     fn learn(&mut self, order: &mut Relation) {
         for open in &mut self.open {
             let writes = &self.clusters;
@@ -141,7 +149,7 @@ impl Known {
     }
 }
 
-/// The last two rules, for all pairs of writes of a key.
+/// Applies the last two rules in the module documentation to all pairs of writes to a key.
 fn apply(clusters: &[Names], order: &mut Relation) {
     for Names { write, reads } in clusters {
         for other in clusters.iter().map(|it| it.write) {
@@ -160,15 +168,15 @@ fn apply(clusters: &[Names], order: &mut Relation) {
     }
 }
 
-/// A relation of items, and what follows from it by transitivity.
+/// A relation on items, with its transitive closure.
 #[derive(Debug)]
 struct Relation {
     words: usize,
-    /// What was added, in order of the first item.
+    /// The pairs that were added, indexed by their first item.
     next: Vec<Vec<u32>>,
-    /// For each item what comes after it, as bits.
+    /// For each item, a bit set of the items that come after it.
     after: Vec<u64>,
-    /// How many pairs were added.
+    /// The number of pairs that were added.
     count: usize,
 }
 
@@ -188,7 +196,8 @@ impl Relation {
         word >> (other % 64) & 1 == 1
     }
 
-    /// Adds a pair, unless it follows already. What follows from it is worked out when the relation is closed.
+    /// Adds a pair, unless it is already implied. Its consequences are computed when the relation
+    /// is closed.
     fn add(&mut self, one: u32, other: u32) {
         if self.has(one, other) {
             return;
@@ -198,7 +207,7 @@ impl Relation {
         self.count += 1;
     }
 
-    /// Works out what follows. Returns whether it has no cycle.
+    /// Computes the transitive closure. Returns `false` if the relation has a cycle.
     fn close(&mut self) -> bool {
         let Some(order) = self.topological() else {
             return false;
@@ -216,7 +225,8 @@ impl Relation {
         true
     }
 
-    /// The items in an order that keeps the relation; `None` where it has a cycle (Kahn).
+    /// Sorts the items topologically with Kahn's algorithm, or returns `None` if the relation has a
+    /// cycle.
     fn topological(&self) -> Option<Vec<u32>> {
         let mut waits = vec![0u32; self.next.len()];
         for &other in self.next.iter().flatten() {

@@ -1,21 +1,24 @@
-//! An order that is found by trying, and by learning from what went wrong.
+//! A heuristic that finds an order by making greedy attempts and learning from their failures.
 //!
-//! Most histories that are sequentially consistent are so by many orders, and a store that has one log keeps to it nearly
-//! as real time does. So operations are made one after the other, the earliest first: a read as soon as it can be made,
-//! and a write as soon as nobody is left who has to read what it replaces. That may end in a *knot*:
+//! Most sequentially consistent histories have many legal orders, and a store with a single log
+//! stays close to real-time order. The walk therefore applies operations one at a time, earliest
+//! first. It applies a read as soon as possible, and a write as soon as no remaining read needs the
+//! value that it replaces. This can end in a deadlock, called a *knot*:
 //!
 //! ```text
-//!   x holds 1, and c has yet to read it, but first has to read y = 2      to write y = 2 waits for d
-//!   y holds 1, and d has yet to read it, but first has to read x = 2      to write x = 2 waits for c
+//!   x holds 1, and c has yet to read it, but first has to read y = 2      writing y = 2 waits for d
+//!   y holds 1, and d has yet to read it, but first has to read x = 2      writing x = 2 waits for c
 //! ```
 //!
-//! In each knot some write was made too early: x = 2 has to come before x = 1, or y = 2 before y = 1. One of these is noted as
-//! a pair that comes in this order, chosen by a fixed pseudo-random sequence. The walk goes on as if it had been so, and
-//! finds the other knots; then it begins again, with all that was learned. When there is no knot, there is an order.
+//! In every knot, some write was applied too early. Here, either x = 2 must precede x = 1, or y = 2
+//! must precede y = 1. A fixed pseudo-random sequence chooses one of these orderings, and it is
+//! recorded. The walk continues as if that ordering had been followed, in order to find the other
+//! knots, and then restarts with everything that it has learned. A walk without any knot has found
+//! a legal order.
 //!
-//! That is a local search, like those for satisfying assignments (Selman, Kautz and Cohen, *Noise Strategies for Improving
-//! Local Search*, AAAI 1994): it finds orders and never proves that there is none. Each walk takes time linear in the
-//! number of pairs that are known.
+//! This is a local search, like those used for satisfiability (Selman, Kautz and Cohen, *Noise
+//! Strategies for Improving Local Search*, AAAI 1994). It can find an order, but can never prove
+//! that none exists. Each walk takes time linear in the number of known pairs.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BinaryHeap};
@@ -25,39 +28,41 @@ use crate::checkers::models::table::mix;
 
 use super::registers::Registers;
 
-/// After so many walks what was learned is forgotten, and writes are taken in another order.
+/// The number of attempts after which the learned orderings are discarded and writes are tried in a
+/// different order.
 const WALKS_PER_START: u64 = 24;
 
 const NONE: u32 = u32::MAX;
 
-/// What items are to the walk, and what must come first.
+/// The items and ordering constraints, in the form that the walk uses.
 #[derive(Debug)]
 pub(super) struct Greedy {
-    /// For each item the cluster that it writes or reads, if it does.
+    /// For each item, the cluster that it writes or reads, if any.
     cluster_of: Vec<u32>,
     clusters: Vec<Cluster>,
     next: Vec<Vec<u32>>,
     before: Vec<Vec<u32>>,
-    /// For each register the cluster of what it holds at first.
+    /// For each register, the cluster of its initial value.
     initial: Vec<u32>,
-    /// By when a cluster's write has surely taken effect in real time; the span of the history is the last of them.
+    /// The real-time span of the history, which scales the random changes to the order of writes.
     span: u32,
 }
 
 #[derive(Debug)]
 struct Cluster {
     register: u32,
-    /// [`NONE`] for the initial value.
+    /// The cluster's write, or [`NONE`] for the initial value.
     write: u32,
     reads: Vec<u32>,
     due: u32,
 }
 
-/// Pairs that have to come in this order, by their smaller and greater member: learned from knots.
+/// The orderings learned from deadlocks. Each is keyed by its two items, with the smaller first.
 type Learned = BTreeMap<(u32, u32), (u32, u32)>;
 
 impl Greedy {
-    /// For registers of these items, whose order is known as far as `pairs` say.
+    /// Prepares a walk over the registers of `items`, with the known ordering constraints in
+    /// `pairs`.
     pub(super) fn new(items: &[Item], registers: &Registers, pairs: &[(u32, u32)]) -> Self {
         let mut greedy = Self {
             cluster_of: vec![NONE; items.len()],
@@ -101,8 +106,9 @@ impl Greedy {
         });
     }
 
-    /// Looks for an order in so many walks, and for so many states: writes that are made. Returns whether there is one, and
-    /// the states.
+    /// Looks for an order using at most `walks` walks and `states_max` states, where each applied
+    /// write counts as one state. Returns whether an order was found, and the number of states
+    /// used.
     pub(super) fn finds_order(&self, walks: u64, states_max: u64) -> (bool, u64) {
         let mut learned = Learned::new();
         let mut states = 0;
@@ -121,7 +127,7 @@ impl Greedy {
                 break;
             }
             if !is_whole {
-                // What was learned contradicts itself, or what is known.
+                // The learned pairs contradict each other or the known constraints.
                 learned.clear();
             }
             for (first, second) in knots {
@@ -132,7 +138,8 @@ impl Greedy {
         (false, states)
     }
 
-    /// Writes are taken in this order: as in real time at first, and less and less so with every new start.
+    /// Returns the sort key of a write. Writes start in real-time order, and are perturbed more
+    /// with each restart.
     fn urgency(&self, write: u32, walk: u64) -> u64 {
         let due = u64::from(self.clusters[self.cluster_of[write as usize] as usize].due);
         let start = walk / WALKS_PER_START;
@@ -146,20 +153,23 @@ impl Greedy {
     }
 }
 
-/// One way through all items.
+/// One pass over all items.
 struct Walk<'a> {
     greedy: &'a Greedy,
     number: u64,
-    /// Learned pairs from their first item on, and from their second one back.
+    /// The learned pairs, indexed by their first item. `learned_before` indexes them by their
+    /// second item.
     learned_next: BTreeMap<u32, Vec<u32>>,
     learned_before: BTreeMap<u32, Vec<u32>>,
     waits: Vec<u32>,
     is_done: Vec<bool>,
     done: usize,
-    /// For each cluster the reads that are left, and for each register what it holds.
+    /// The number of remaining reads in each cluster. `holds` gives the current cluster of each
+    /// register.
     reads_left: Vec<usize>,
     holds: Vec<u32>,
-    /// Writes that wait until nobody has to read what their register holds.
+    /// The writes that are blocked until no remaining read needs the current value of their
+    /// register.
     blocked: Vec<Vec<u32>>,
     ready: Vec<u32>,
     writes: BinaryHeap<Reverse<(u64, u32)>>,
@@ -196,7 +206,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Returns whether everything was made in the end, perhaps with knots on the way.
+    /// Runs the walk, and returns whether it applied every item, possibly after breaking deadlocks.
     fn run(&mut self) -> bool {
         loop {
             self.settle();
@@ -210,7 +220,7 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Makes all that can be made but writes.
+    /// Applies every item that is ready, except for writes.
     fn settle(&mut self) {
         while let Some(n) = self.ready.pop() {
             if self.greedy.is_write(n) {
@@ -256,8 +266,9 @@ impl<'a> Walk<'a> {
         }
     }
 
-    /// Nothing can be made any more. Finds a circle of writes that wait for each other, and makes one of them as if it had
-    /// come before what its register holds. Returns whether that was possible.
+    /// Breaks a deadlock by finding a cycle of writes that wait for each other, and applying one of
+    /// them as if it had preceded the write of its register's current value. Returns whether this
+    /// was possible.
     fn cut_knot(&mut self) -> bool {
         let Some(&start) = self.blocked.iter().flatten().next() else {
             return false;
@@ -281,7 +292,7 @@ impl<'a> Walk<'a> {
                 None => return false,
             }
         }
-        // What was there at first can't come later.
+        // No write can be ordered before a register's initial value.
         circle.retain(|&n| self.held_write(register_of(n)) != NONE);
         if circle.is_empty() {
             return false;
@@ -296,14 +307,14 @@ impl<'a> Walk<'a> {
         true
     }
 
-    /// The write that put there what a register holds.
+    /// Returns the write that produced a register's current value.
     fn held_write(&self, register: u32) -> u32 {
         let cluster = self.holds[register as usize];
         self.greedy.clusters[cluster as usize].write
     }
 
-    /// The blocked write for which somebody waits who has to read what a register holds. `None` where learned pairs run in
-    /// a circle.
+    /// Finds a remaining read of a register's current value, and returns the blocked write that the
+    /// read is waiting for. Returns `None` if the learned pairs form a cycle.
     fn waits_for(&self, register: u32) -> Option<u32> {
         let held = &self.greedy.clusters[self.holds[register as usize] as usize];
         let is_left = |n: &&u32| !self.is_done[**n as usize];

@@ -1,47 +1,56 @@
-//! **Sequential consistency**: there is one order of all operations that keeps the order of every session and explains
-//! what was returned.
+//! **Sequential consistency**: there is a single order of all operations that preserves each
+//! session's order and explains every result.
 //!
-//! *Lamport, How to Make a Multiprocessor Computer That Correctly Executes Multiprocess Programs, IEEE Transactions on
-//! Computers 28(9), 1979.* It asks what [linearizability](super::linearizable) asks, with the order of each session in the
-//! place of real time: what one session does is in order, but another one may see it as late as it likes. An operation
-//! comes before another one of its session that began after it had ended. One of unknown outcome comes after those that
-//! ended before it began, and before nobody: its effect may come late.
+//! *Lamport, How to Make a Multiprocessor Computer That Correctly Executes Multiprocess Programs,
+//! IEEE Transactions on Computers 28(9), 1979.* This is [linearizability](super::linearizable) with
+//! session order instead of real-time order. Each session's operations stay in order, but other
+//! sessions may see them arbitrarily late. An operation precedes any operation of the same session
+//! that began after it ended. An operation with an unknown outcome follows those that ended before
+//! it began, but need not precede any operation, because it may take effect late.
 //!
 //! ```text
 //!   alice   write x = 1  ├───┤
 //!   bob                         read x, nothing  ├───┤      legal: bob's read comes first, although it began later
-//!   bob                                                read x, 1  ├───┤    read x, nothing  ├───┤  ✗ nobody unsees
+//!   bob                                                read x, 1  ├───┤    read x, nothing  ├───┤  ✗ goes back
 //! ```
 //!
-//! # How it is decided
+//! # Algorithm
 //!
-//! Keys can't be judged one by one: each of them may have an order of its own, and the orders may contradict each other
-//! through the sessions (Herlihy and Wing 1990, section 3.3). To decide it is NP-complete even where it is known which
-//! write every read returned (Gibbons and Korach 1997, theorem 4.9). So there are four steps, and only the last one is
-//! an exhaustive search:
+//! Keys cannot be checked independently, because each may have a legal order of its own while those
+//! orders contradict each other through the sessions (Herlihy and Wing 1990, section 3.3). The
+//! problem is NP-complete even if the write that each read returned is known (Gibbons and Korach
+//! 1997, theorem 4.9). The checker therefore has four steps, of which only the last is an
+//! exhaustive search:
 //!
-//! 1. **An order that is there.** A linearizable history is sequentially consistent, by the same order; to look for it
-//!    costs little, key by key.
-//! 2. **An order by trial.** Where values are written once, each read tells which write it comes after. Then a [walk](greedy)
-//!    through all operations that learns from its mistakes mostly finds an order in a few attempts, each of them linear.
-//! 3. **What must come first.** What follows from these pairs [must hold in every order](forced): a cycle proves that there
-//!    is none. This finds what is causally impossible, and more: it subsumes the patterns of causal consistency with
-//!    convergence. If there is no cycle, an order that keeps to all that is known is tried for once more. Where deletes or
-//!    repeated values make some reads ambiguous, [fewer rules](registers) apply, and no order is tried.
-//! 4. **The search** of linearizability, with a list for each session instead of one for all, and with what must come
-//!    first. It does not enter a place twice, and a key does not leave a value that is still asked for.
+//! 1. **Linearizability.** A linearizable history is sequentially consistent, with the same order.
+//!    This is cheap to check, one key at a time.
+//! 2. **A heuristic order.** If values are written only once, each read identifies the write that
+//!    it follows. A [greedy walk](greedy) over all operations that learns from its mistakes then
+//!    usually finds an order in a few attempts, each of which takes linear time.
+//! 3. **Forced orderings.** The consequences of these read-write pairs [must hold in every
+//!    order](forced), so a cycle proves that no order exists. This detects causally impossible
+//!    histories and more, subsuming the patterns of causal consistency with convergence. If there
+//!    is no cycle, the greedy walk is tried again with all known constraints. If deletes or
+//!    repeated values make some reads ambiguous, [fewer rules](registers) apply, and the walk is
+//!    skipped.
+//! 4. **Exhaustive search.** This is the linearizability search, with one list per session instead
+//!    of a single list, and with the forced orderings as constraints. It never visits a position
+//!    twice, and never overwrites a value that a read still needs.
 //!
-//! A long history is first checked in growing prefixes, so an early violation costs about as much as the operations before it.
+//! A long history is first checked in growing prefixes, so an early violation costs about as much
+//! as the operations before it.
 //!
-//! The steps share the budget, past which the verdict is *undecided*. Where that happens: in histories of many sessions
-//! that write and read the same few keys, whose values do not tell which write was read (repeated values, deletes,
-//! counters, sets), and that are not linearizable.
+//! The steps share one budget, and the verdict is *undecided* if it runs out. This happens with
+//! non-linearizable histories in which many sessions read and write the same few keys, and values
+//! do not identify the write that was read (repeated values, deletes, counters and sets).
 //!
-//! # What is returned
+//! # Finding the culprit
 //!
-//! A read may return what is written later in the file: nothing says that the sessions' clocks agree. So the culprit is
-//! found thus: what ended up to some line has to be explained, and everything else may have happened, at any time that its
-//! session allows. That demands more with every line. The culprit is the operation whose end was one demand too many.
+//! A read may return a value that is written later in the file, because the sessions' clocks need
+//! not agree. To find the culprit, the checker therefore requires an explanation only for the
+//! operations that ended by a given line. Every other operation may have happened at any time that
+//! its session allows. Each additional line strengthens the requirement. The culprit is the
+//! operation whose completion first makes the requirement unsatisfiable.
 
 mod forced;
 mod greedy;
@@ -61,13 +70,13 @@ use forced::Forced;
 use greedy::Greedy;
 use registers::{Registers, Unfit};
 
-/// Its name among the guarantees.
+/// The name of this guarantee.
 pub const NAME: &str = "sequential";
 
-/// Whether the history is sequentially consistent. See the [module](self).
+/// Checks whether the history is sequentially consistent. See the [module](self).
 ///
 /// # Errors
-/// When the model does not know a function or the shape of a value.
+/// Returns an error if the model does not support a function or the shape of a value.
 pub fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let mut judge = Judge::new(question.history, question.setting)?;
     let kept = judge.everything();
@@ -92,19 +101,21 @@ pub fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     }
 }
 
-/// The shortest prefix that is checked by itself, in events, and the factor by which prefixes grow.
+/// The length in events of the shortest prefix that is checked separately. Each later prefix is
+/// `PREFIX_GROWTH` times longer.
 const FIRST_PREFIX: u32 = 256;
 const PREFIX_GROWTH: u32 = 4;
 
-/// Each step of the search for the culprit may visit at least this many states.
+/// The minimum budget, in states, for each step of the search for the culprit.
 const LOOK_STATES_MIN: u64 = 5_000;
 
-/// The states that are enough for a prefix of this many events, if it is easy.
+/// Returns a budget of states that is sufficient for an easy prefix of `events` events.
 fn share(events: u32) -> u64 {
     8 * u64::from(events)
 }
 
-/// The end of a prefix that has no order, if one is found cheaply. All prefixes together are shorter than a third of the history.
+/// Returns the end of a prefix that has no legal order, if one can be found cheaply. The total
+/// length of the prefixes tried is less than a third of the history.
 fn violated_prefix(judge: &mut Judge<'_>, kept: &Kept) -> Option<Place> {
     let mut events = FIRST_PREFIX;
     while events <= judge.history.end().0 / PREFIX_GROWTH {
@@ -116,7 +127,8 @@ fn violated_prefix(judge: &mut Judge<'_>, kept: &Kept) -> Option<Place> {
     None
 }
 
-/// Whether there is an order of what is kept that explains what was returned by `until`: the steps of the [module](self).
+/// Decides whether some order of the kept operations explains the results returned by `until`,
+/// using the steps described in the [module](self).
 pub(super) fn decide(judge: &mut Judge<'_>, kept: &Kept, until: Place) -> Decision {
     if is_linearizable(judge, kept, until) {
         return Decision::Holds;
@@ -128,7 +140,8 @@ pub(super) fn decide(judge: &mut Judge<'_>, kept: &Kept, until: Place) -> Decisi
         Err(Unfit::Impossible) => return Decision::Violated,
         Err(Unfit::OtherCalls) => return judge.search(&items, &[]),
     };
-    // To learn what is forced costs more than a few walks, and mostly they are enough.
+    // Computing the forced orderings costs more than a few greedy attempts, which are usually
+    // enough.
     if registers.is_exact && finds_order(judge, &items, &registers, &registers.pairs, FEW_WALKS) {
         return Decision::Holds;
     }
@@ -147,7 +160,7 @@ pub(super) fn decide(judge: &mut Judge<'_>, kept: &Kept, until: Place) -> Decisi
 const FEW_WALKS: u64 = 12;
 const MANY_WALKS: u64 = 240;
 
-/// Looks for an order by trial, with a part of the budget.
+/// Looks for an order with the greedy walk, using part of the budget.
 fn finds_order(
     judge: &mut Judge<'_>,
     items: &[Item],
@@ -161,7 +174,7 @@ fn finds_order(
     is_found
 }
 
-/// Looks for an order that is there, with a part of the budget.
+/// Looks for a linearizable order, using part of the budget.
 fn is_linearizable(judge: &mut Judge<'_>, kept: &Kept, until: Place) -> bool {
     let all = judge.budget.states;
     let part = all / 10;

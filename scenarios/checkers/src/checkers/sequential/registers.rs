@@ -1,40 +1,43 @@
-//! Registers whose values are written once: each read names its write.
+//! Registers whose values are written only once, so that each read identifies its write.
 //!
-//! That is what both the [rules](super::forced) for what must come first and the search for an [order by trial](super::greedy)
-//! go by.
+//! Both the [rules](super::forced) for forced orderings and the [greedy search](super::greedy) rely
+//! on each read identifying its write.
 //!
-//! A value that a key can get in several ways (by deletes, by repeated writes, or from the start) is *ambiguous*. A read or write of
-//! such a value is treated as a write that nobody read. That keeps one true constraint: it can't come between another write and
-//! a read of that write.
+//! A value is *ambiguous* if a key can come to hold it in several ways, such as through deletes,
+//! through repeated writes or as its initial value. A read or write of such a value is treated as a
+//! write that was never read. This preserves one valid constraint, namely that the operation cannot
+//! come between another write and a read of that write.
 
 use crate::checkers::linearizable::{Duty, Item};
 use crate::checkers::models::{Machine, StateId};
 
-/// Registers, and what is known of the order of their reads and writes.
+/// A set of registers, with the known constraints on the order of their reads and writes.
 #[derive(Debug)]
 pub(super) struct Registers {
     pub(super) all: Vec<Register>,
-    /// Pairs of items of which the first comes first: in the order of a session, and then from a write to its reads.
+    /// Pairs of items in which the first precedes the second. The session-order pairs come first,
+    /// followed by the pairs that link each write to its reads.
     pub(super) pairs: Vec<(u32, u32)>,
     session_pairs: usize,
-    /// Whether every read names its write. If not, what follows from these registers holds in every order, but an order of them
-    /// need not be legal.
+    /// Whether every read identifies its write. If not, the constraints derived from these
+    /// registers still hold in every order, but an order that satisfies them need not be legal.
     pub(super) is_exact: bool,
 }
 
 impl Cluster {
-    /// From the write to its reads.
+    /// Iterates over the pairs that link the write to each of its reads.
     pub(super) fn pairs(&self) -> impl Iterator<Item = (u32, u32)> + '_ {
         self.reads.iter().map(|&read| (self.write, read))
     }
 }
 
-/// One key: its writes, and for each of them who read it. The initial value is written by nobody.
+/// The writes to one key, each with its reads. The initial value has no write.
 #[derive(Debug, Default)]
 pub(super) struct Register {
     pub(super) clusters: Vec<Cluster>,
     pub(super) initial_reads: Vec<u32>,
-    /// Whether it may have held at first what somebody writes, too. Then it is not certain that reads name their writes.
+    /// Whether a written value could also be the initial value, in which case reads may not
+    /// identify their writes.
     pub(super) may_repeat_initial: bool,
 }
 
@@ -42,27 +45,27 @@ pub(super) struct Register {
 #[derive(Debug)]
 pub(super) struct Cluster {
     pub(super) write: u32,
-    /// Whether the write is known to have happened whether or not anybody read it.
+    /// Whether the write is known to have happened, even if no operation read it.
     pub(super) is_certain: bool,
     pub(super) reads: Vec<u32>,
 }
 
-/// Why items are no such registers.
+/// The reason why the items cannot be treated as operations on registers with unique values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Unfit {
     /// There are calls other than reads and writes.
     OtherCalls,
-    /// A read returned what nobody wrote, so that there is no order at all.
+    /// A read returned a value that was never written, so no order exists.
     Impossible,
 }
 
 impl Registers {
-    /// The pairs in the order of a session.
+    /// Returns the session-order pairs.
     pub(super) fn session_pairs(&self) -> &[(u32, u32)] {
         &self.pairs[..self.session_pairs]
     }
 
-    /// Items that need not have happened have no part in it, unless somebody read what they wrote.
+    /// Builds the registers from `items`. Optional items are ignored, unless their value was read.
     pub(super) fn of(items: &[Item], machine: &dyn Machine) -> Result<Self, Unfit> {
         let (all, is_exact) = registers(items, machine)?;
         let mut pairs = Vec::new();
@@ -79,7 +82,7 @@ impl Registers {
     }
 }
 
-/// The registers, and whether no value is ambiguous.
+/// Returns the registers, and whether all values are unambiguous.
 fn registers(items: &[Item], machine: &dyn Machine) -> Result<(Vec<Register>, bool), Unfit> {
     let objects = items.iter().map(|i| i.object + 1).max().unwrap_or(0);
     let mut registers: Vec<Register> = (0..objects).map(|_| Register::default()).collect();
@@ -139,8 +142,8 @@ fn registers(items: &[Item], machine: &dyn Machine) -> Result<(Vec<Register>, bo
     Ok((registers, ambiguous.is_empty()))
 }
 
-/// Each item comes after those of its session that had ended when it began. Those before which another one of them had
-/// begun and ended come before that one, and need not be named.
+/// Adds pairs that order each item after all items in its session that ended before it began. Pairs
+/// that follow by transitivity through another such item are omitted.
 fn add_sessions(items: &[Item], pairs: &mut Vec<(u32, u32)>) {
     let lanes = items.iter().map(|i| i.lane + 1).max().unwrap_or(0);
     let mut ended: Vec<Vec<u32>> = vec![Vec::new(); lanes as usize];

@@ -1,5 +1,5 @@
-//! Long histories of a store with one log, whose clients read late: sequentially consistent by construction, and not
-//! linearizable.
+//! Tests on long histories of a store with a single log and stale reads. These histories are
+//! sequentially consistent by construction, but not linearizable.
 
 use std::sync::Arc;
 
@@ -21,19 +21,20 @@ struct Kind {
     late: Late,
 }
 
-/// Which reads find what a replica shows that is behind.
+/// The reads that are served by a lagging replica.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Late {
-    /// One in the middle of the history.
+    /// A single read in the middle of the history.
     One,
-    /// Each of them, by chance.
+    /// Any read, at random.
     Any,
 }
 
-/// An operation that has begun, its key, and what it will return, if it is a read.
+/// An open operation, its key, and the value that it will return if it is a read.
 type Open = (OperationId, u64, Option<Option<Value>>);
 
-/// A store whose log holds all writes. Each session has seen it up to some position, and never goes back.
+/// A store with a single log of all writes. Each session has seen a prefix of the log, which never
+/// shrinks.
 struct Store {
     kind: Kind,
     draws: u64,
@@ -41,7 +42,7 @@ struct Store {
     log: Vec<(u64, i64)>,
     seen: Vec<usize>,
     open: Vec<Option<Open>>,
-    /// Whether the one late read was.
+    /// Whether the single stale read has happened.
     was_late: bool,
 }
 
@@ -134,14 +135,15 @@ impl Store {
         found.map(Value::Int)
     }
 
-    /// What the first entries of the log make of a key. Writes write their own numbers.
+    /// Returns a key's value after the first `until` log entries. Each write stores its own
+    /// operation number.
     fn held(&self, key: u64, until: usize) -> Option<i64> {
         let entry = self.log[..until].iter().rfind(|(of, _)| *of == key);
         entry.map(|&(_, value)| value)
     }
 
-    /// Whether this is the one late read: one of a session for which, in real time, the key surely holds something newer than
-    /// what the session has seen.
+    /// Returns whether this read should be the single stale read. This requires that, in real-time
+    /// order, the key definitely holds a newer value than the session has seen.
     fn is_due(&self, session: usize, read: OperationId, key: u64) -> bool {
         let write = |number: i64| OperationId(number as u32);
         let old = self.held(key, self.seen[session]).map(write);
@@ -156,7 +158,7 @@ impl Store {
     }
 }
 
-/// So many states for each operation, and no more, are looked at.
+/// The maximum number of states that may be explored per operation.
 const STATES_PER_OPERATION: u64 = 20;
 
 fn is_judged_quickly(kind: Kind) {

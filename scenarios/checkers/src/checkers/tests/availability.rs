@@ -1,4 +1,4 @@
-//! Availability: outages, failures and recovery, each against its bound.
+//! Tests of the availability checker's limits on outages, failures and recovery.
 
 use seedbed_sim::{Instant, Span};
 
@@ -6,8 +6,8 @@ use super::{ask, why};
 use crate::checkers::{Disturbance, Setting, Terms, Verdict};
 use crate::history::sketch::{Sketch, write};
 
-/// Events are a millisecond apart, from 10 ms on: served at 10 and 11 ms; refused from 12 to 15 ms, three times; served
-/// from 18 ms on.
+/// Returns a history with one event per millisecond, starting at 10 ms. Requests are served at 10
+/// and 11 ms, rejected three times from 12 to 15 ms, and served again from 18 ms.
 fn outage() -> Sketch {
     let mut s = Sketch::new();
     s.does(0, write("a"));
@@ -73,7 +73,7 @@ fn failures_are_counted_while_a_fault_held() {
     };
     assert_eq!(judged(&s, most(3), &[]).holds(), Some(true));
     assert_eq!(judged(&s, most(2), &[]).holds(), Some(false));
-    // The fault is over before the third begins.
+    // The fault ends before the third failed request begins.
     let short = [fault(11, Some(15))];
     assert_eq!(judged(&s, most(2), &short).holds(), Some(true));
     assert_eq!(judged(&s, most(1), &short).holds(), Some(false));
@@ -94,7 +94,7 @@ fn after_the_time_to_recover_nothing_fails_any_more() {
         witness.summary,
         "u0 asked for x and was not served, 3 ms after the last fault was lifted"
     );
-    // A fault that still holds, or that holds again, excuses it.
+    // The failure is excused by a fault that is still active, or that has started again.
     assert_eq!(
         judged(&s, within(0), &[fault(11, None)]).holds(),
         Some(true)
@@ -104,7 +104,8 @@ fn after_the_time_to_recover_nothing_fails_any_more() {
     assert!(why(&judged(&s, within(1), &[])).contains("no fault"));
 }
 
-/// A client asks every 50 ms and gives up after a second; the leader is down from 1 to 21 s, and calls queue up meanwhile.
+/// Returns a history in which a client sends a request every 50 ms, with a timeout of one second.
+/// The leader is down from 1 to 21 s, and requests queue up during that time.
 fn queue() -> Sketch {
     let (mut s, mut free_at) = (Sketch::new(), 0);
     for intended in (0..600).map(|number| 500 + number * 50) {

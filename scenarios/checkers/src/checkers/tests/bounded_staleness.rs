@@ -1,4 +1,5 @@
-//! Bounded staleness: its bounds, what it can't judge, and that it measures what the report measures.
+//! Tests of bounded staleness, covering its limits, the histories that it cannot check, and its
+//! agreement with the report's measure.
 
 use proptest::prelude::*;
 use seedbed_sim::Span;
@@ -29,7 +30,7 @@ fn judged(sketch: &Sketch, terms: Terms) -> Verdict {
     ask(CHECK, &sketch.history, None, &on(terms))
 }
 
-/// Two versions and 3 ms behind.
+/// Returns a history with a read that is two versions and 3 ms stale.
 fn stale() -> Sketch {
     let mut s = Sketch::new();
     for value in ["a", "b", "c"] {
@@ -156,7 +157,8 @@ fn the_initial_value_is_older_than_everything_and_a_kept_back_result_says_nothin
 }
 
 proptest! {
-    /// One piece of code measures; the checker must agree with what the report says of the worst read.
+    /// The checker and the report share their measuring code, so they must agree on the stalest
+    /// read.
     #[test]
     fn the_bound_that_just_holds_is_what_was_measured(
         moves in prop::collection::vec((0..6_u32, 0..8_usize), 1..60)

@@ -1,4 +1,5 @@
-//! Causal consistency: histories that distinguish its variants, and all orders of small histories by definition.
+//! Tests of causal consistency. They use histories that distinguish its variants, and check small
+//! histories against the definitions by trying all orders.
 
 use std::sync::OnceLock;
 
@@ -11,7 +12,7 @@ use crate::checkers::{Check, Finding, Setting};
 use crate::history::sketch::{Sketch, write};
 use crate::history::{Function, History, Operation};
 
-/// The patterns of Bouajjani et al., and the words by which a summary describes each.
+/// The patterns of Bouajjani et al., each with the phrase that describes it in a summary.
 const PATTERNS: [(&str, &str); 7] = [
     ("CyclicCO", "causality forms a cycle"),
     ("ThinAirRead", "matches no successful write"),
@@ -22,7 +23,7 @@ const PATTERNS: [(&str, &str); 7] = [
     ("WriteHBInitRead", "the session's reads put"),
 ];
 
-/// The pattern that a judge describes, or nothing where the guarantee holds.
+/// Returns the pattern that a checker reports, or `None` if the guarantee holds.
 fn pattern(check: Check, history: &History) -> Option<String> {
     match finding(check, history) {
         Finding::Holds => None,
@@ -95,7 +96,7 @@ fn a_failed_write_never_happened_and_an_unknown_one_may_have() {
             s.info(write);
         }
         s.reads(1, Some("a"));
-        // What has an unknown outcome may take effect later than what its session does next.
+        // An operation with an unknown outcome may take effect after its session's next operation.
         s.reads(0, None);
         assert_eq!(pattern(cc::check, &s.history), expected);
     }
@@ -104,10 +105,11 @@ fn a_failed_write_never_happened_and_an_unknown_one_may_have() {
 #[test]
 fn any_delete_may_be_why_a_read_finds_nothing() {
     let deleted = |by_whom: u32| small(&format!("w0 x=1, r1 x=1, d{by_whom} x, r1 x, r1 x=1"));
-    // Another session's delete may be concurrent with the write: seen in between, gone again.
+    // Another session's delete may be concurrent with the write, so the reader can see the delete
+    // and then the write again.
     assert_eq!(pattern(cc::check, &deleted(2)), None);
     assert_eq!(pattern(ccv::check, &deleted(2)), some("CyclicCF"));
-    // One's own delete comes after what one has read.
+    // A session's own delete comes after the writes that it has read.
     assert_eq!(pattern(cc::check, &deleted(1)), some("WriteCORead"));
 }
 
@@ -145,11 +147,12 @@ fn stories_tell_the_circle() {
     insta::assert_snapshot!(first.story.join("\n"));
 }
 
-/// For each element the set of those before it.
+/// A partial order, represented as the set of predecessors of each element.
 type Poset = Vec<u8>;
 
-/// All strict partial orders of so many elements: the last one goes between any set that is closed downwards and any
-/// that is closed upwards, where all of the former stand before all of the latter.
+/// Returns all strict partial orders on `len` elements. The last element is inserted between any
+/// downward-closed set and any upward-closed set, provided that the former entirely precedes the
+/// latter.
 fn posets(len: usize) -> Vec<Poset> {
     if len == 0 {
         return vec![Vec::new()];
@@ -201,10 +204,10 @@ fn there_are_as_many_orders_as_there_should_be() {
     assert_eq!(counts, [1, 1, 3, 19, 219, 4_231, 130_023]);
 }
 
-/// The definitions, over all partial orders.
+/// An oracle that evaluates the definitions over all partial orders.
 struct Oracle<'a> {
     operations: Vec<&'a Operation>,
-    /// For each operation, those before it in its session.
+    /// For each operation, the set of earlier operations in its session.
     session: Vec<u8>,
 }
 
@@ -231,7 +234,8 @@ impl<'a> Oracle<'a> {
         })
     }
 
-    /// Whether the members of a set have an order that keeps another one and explains what some of them returned.
+    /// Returns whether the operations in `set` have a total order that extends `order` and explains
+    /// the results of those in `shown`.
     fn explains(&self, set: u8, order: &[u8], shown: u8) -> bool {
         self.place(0, set, order, shown, &mut Vec::new())
     }
@@ -289,7 +293,8 @@ impl<'a> Oracle<'a> {
         orders.any(|order| self.converges(order, &mut Vec::new()))
     }
 
-    /// Whether some line of all operations extends the order and explains everybody by what is in their past.
+    /// Returns whether some total order of all operations extends `order` and explains each
+    /// operation's result in terms of its causal past.
     fn converges(&self, order: &[u8], line: &mut Vec<usize>) -> bool {
         let placed = line.iter().fold(0_u8, |set, &n| set | 1 << n);
         if line.len() == order.len() {

@@ -1,5 +1,5 @@
-//! Changed answers: in a legal history of hundreds of operations one answer is replaced, such that a guarantee is broken
-//! by definition, and its judge must catch it.
+//! Mutation tests. Each replaces one response in a legal history of hundreds of operations so that
+//! a guarantee is violated by definition, and checks that the checker detects it.
 
 use std::collections::BTreeSet;
 
@@ -7,8 +7,8 @@ use super::replicated_stores::{Delivery, HISTORIES, Kind, Settled, histories, ju
 use super::with_answer;
 use crate::history::{Function, History, Operation, OperationId, Value};
 
-/// What a change of one read does: the session has written the key before, or has read it before, or has read what
-/// depends on a write of it.
+/// The reason why a read must see a value. The read's session has written the key, has read the
+/// key, or has read a value that depends on a write to the key.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Lost {
     Own,
@@ -16,10 +16,12 @@ enum Lost {
     Cause,
 }
 
-/// The reads that would break a promise by finding nothing. Nothing is ever deleted.
+/// Returns the reads that would violate a guarantee if they found nothing. The history has no
+/// deletes.
 fn would_lose(history: &History, lost: Lost) -> Vec<OperationId> {
     let all: Vec<&Operation> = history.operations().collect();
-    // For each operation the keys that have surely been written for those who know of it.
+    // For each operation, track the keys that must appear as written to any session that has
+    // observed the operation.
     let mut known: Vec<BTreeSet<&str>> = Vec::new();
     let mut found = Vec::new();
     for (n, operation) in all.iter().enumerate() {
@@ -56,7 +58,8 @@ fn would_lose(history: &History, lost: Lost) -> Vec<OperationId> {
     found
 }
 
-/// In each history one of these reads finds nothing; then each of these guarantees falls.
+/// In each history, picks a read that must see a value and makes it return nothing. Checks that
+/// each of `guarantees` is then violated.
 fn a_lost_value_breaks(lost: Lost, guarantees: &[&str]) {
     let mut changed = 0;
     for kind in [
@@ -134,7 +137,7 @@ fn who_sees_an_effect_without_its_cause_is_caught() {
     );
 }
 
-/// Two appends that must stand in this order are shown in the other one.
+/// Returns a copy of the history in which one read shows two appends in the wrong order.
 fn swapped(history: &History, must_follow: impl Fn(&Value, &Value) -> bool) -> Option<History> {
     history.operations().find_map(|read| {
         let list = read.returned()?.as_list()?;

@@ -1,4 +1,5 @@
-//! Consistent prefix: its definition, over all that could have been visible in small histories.
+//! Tests consistent prefix against its definition, by trying every possible visibility in small
+//! histories.
 
 use proptest::prelude::*;
 
@@ -7,13 +8,14 @@ use super::{finding, holds};
 use crate::checkers::{Finding, consistent_prefix};
 use crate::history::{History, Operation};
 
-/// The definition, without any cleverness: all choices of what reads name are tried, and for each of them all sets of updates that
-/// may have been visible to each read. Sets have a bit for each operation.
+/// A brute-force implementation of the definition. It tries every choice of source for the reads
+/// and, for each choice, every set of updates that could be visible to each read. Sets have one bit
+/// per operation.
 struct Oracle<'a> {
     operations: Vec<&'a Operation>,
-    /// For each operation, what it depends on.
+    /// For each operation, the set of operations that it depends on.
     before: Vec<u8>,
-    /// For each read, the update that it names, if it is not the initial value.
+    /// For each read, the update that it returned, or `None` for the initial value.
     sources: Vec<Option<usize>>,
 }
 
@@ -26,7 +28,7 @@ impl<'a> Oracle<'a> {
         }
     }
 
-    /// Tries what each operation names, one after the other.
+    /// Tries each possible source for each operation in turn.
     fn holds(&mut self) -> bool {
         let Some(next) = self.operations.get(self.sources.len()) else {
             return self.depends() && self.shows(&mut Vec::new());
@@ -54,7 +56,7 @@ impl<'a> Oracle<'a> {
         earlier < later && self.operations[earlier].session == self.operations[later].session
     }
 
-    /// Finds out what depends on what; whether that runs in no circle.
+    /// Computes the dependencies, and returns whether they are acyclic.
     fn depends(&mut self) -> bool {
         let count = self.operations.len();
         let directly = |later: usize| {
@@ -73,7 +75,7 @@ impl<'a> Oracle<'a> {
         (0..count).all(|n| self.before[n] & 1 << n == 0)
     }
 
-    /// Tries what is visible to each operation, one after the other.
+    /// Tries each possible set of visible updates for each operation in turn.
     fn shows(&self, visible: &mut Vec<u8>) -> bool {
         let next = visible.len();
         if next == self.operations.len() {
@@ -99,7 +101,7 @@ impl<'a> Oracle<'a> {
         })
     }
 
-    /// Whether a read may see these updates, and returned what it has to return then.
+    /// Returns whether `set` is a legal set of visible updates for a read, and explains its result.
     fn fits(&self, read: usize, set: u8, updates: u8, visible: &[u8]) -> bool {
         let members = || (0..self.operations.len()).filter(move |&n| set & 1 << n != 0);
         let is_closed = members().all(|n| self.before[n] & updates & !set == 0);
@@ -138,18 +140,18 @@ proptest! {
 #[test]
 fn whoever_saw_an_effect_sees_its_causes_then_and_later() {
     for (said, expected) in [
-        // The question was not visible, and so the answer must not be.
+        // The reader did not see the question, so it must not see the answer either.
         ("w0 x=1, r1 x=1, w1 y=2, r2 y=2, r2 x", false),
         ("w0 x=1, r1 x=1, w1 y=2, r2 x, r2 y=2", true),
-        // Another session may be behind.
+        // A different session is allowed to lag behind.
         ("w0 x=1, r1 x=1, w1 y=2, r2 y=2, r3 x", true),
-        // What one session wrote comes in its order.
+        // One session's writes must be seen in order.
         ("w0 x=1, w0 x=2, r1 x=2, r1 x=1", false),
         ("w0 x=1, w0 x=2, r1 x=1, r1 x=2", true),
         ("w0 x=1, w1 x=2, r2 x=2, r2 x=1, r2 x=2", true),
-        // It speaks of what was shown, and one's own writes need not be.
+        // The guarantee covers only writes that were read, so a session need not see its own.
         ("w0 x=1, r0 x", true),
-        // Dependency in a circle explains nothing.
+        // A dependency cycle cannot explain a history.
         ("r0 x=1, w0 y=2, r1 y=2, w1 x=1", false),
     ] {
         let history = small(said);

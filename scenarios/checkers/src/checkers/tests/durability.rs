@@ -1,5 +1,6 @@
-//! Durability: levels, objects that are added to, and looks while the run goes on. (Whole values in the end: beside
-//! convergence, in `final_checks`.)
+//! Tests of durability, covering durability levels, objects that accumulate updates, and reads
+//! during the run. The final contents of whole values are tested along with convergence, in
+//! `final_checks`.
 
 use proptest::prelude::*;
 
@@ -64,7 +65,7 @@ fn the_level_says_how_many_replicas_may_lack_an_update() {
     let story = &fell.witness().expect("it falls").story;
     let promised = "It should be on at least one replica, but too few have it.";
     assert!(story.iter().any(|line| line == promised), "{story:?}");
-    // A phantom is one wherever it is.
+    // A phantom value counts as a violation no matter which replica holds it.
     let phantom = [new.clone(), new, Some("nobody's".into())];
     assert_eq!(at_level(&s, &phantom, Level::Any).holds(), Some(false));
 }
@@ -139,7 +140,7 @@ fn a_set_holds_what_was_inserted_last_and_not_what_was_removed_last() {
     let remove = s.does(0, Function::Remove("a".into()));
     assert_eq!(judged(&s, &gone).holds(), Some(true));
     assert_eq!(culprit(&judged(&s, &there)), remove);
-    // At once with a removal, either may have come last.
+    // If an insertion is concurrent with a removal, either may have come last.
     let removal = s.begin(1, Function::Remove("a".into()));
     s.does(0, Function::Insert("a".into()));
     s.info(removal);
@@ -147,7 +148,8 @@ fn a_set_holds_what_was_inserted_last_and_not_what_was_removed_last() {
     assert_eq!(judged(&s, &there).holds(), Some(true));
 }
 
-/// A history of a set that merges. Each step is a session, the replica that answers, and what it does to the element `a`.
+/// Builds a history of a set that merges by `rule`. Each step gives a session, the replica that
+/// responds, and the operation on the element `a`.
 fn merging(rule: SetMerge, steps: &[(u32, &str, &str)]) -> Sketch {
     let mut s = Sketch::new();
     s.history = s.history.with_set_merge(Some(rule));
@@ -179,7 +181,7 @@ fn a_merge_may_override_an_update_only_with_one_that_it_may_not_have_seen() {
         (AddWins, &[insert, (0, "r2", "remove")], true, false),
         (AddWins, &[insert, seen, remove], true, false),
         (RemoveWins, &[remove, (0, "r2", "insert")], false, false),
-        // The rule favours the update that is missing.
+        // The merge rule favours the update that is missing.
         (AddWins, &[insert], false, false),
         (AddWins, &[remove, insert], false, false),
         (RemoveWins, &[insert, remove], true, false),
@@ -193,7 +195,7 @@ fn a_merge_may_override_an_update_only_with_one_that_it_may_not_have_seen() {
             "{rule:?} {steps:?} {is_there}"
         );
     }
-    // A merge has one result.
+    // A merge must give the same result on every replica.
     let diverged = judged(
         &merging(AddWins, &[insert, remove]),
         &[set(true), set(false)],
@@ -324,7 +326,8 @@ fn lists_and_sets_must_show_what_was_acknowledged_before_the_read_began() {
     look(&mut s, &[]);
     s.fail(removal);
     let empty = look(&mut s, &[]);
-    // A removal that failed explains nothing, not even what was read while it was under way.
+    // A failed removal cannot explain any read, even one that ran while the removal was in
+    // progress.
     assert_eq!(throughout(&s).holds(), Some(false));
     assert!(culprit(&throughout(&s)) <= empty);
 }
@@ -344,7 +347,8 @@ fn without_real_time_or_reads_nobody_can_say() {
 }
 
 proptest! {
-    /// Of whole values, it falls exactly where a read was stale, or returned what had been refused.
+    /// For whole values, the guarantee is violated exactly when a read is stale or returns a
+    /// rejected write.
     #[test]
     fn throughout_is_no_version_behind(moves in prop::collection::vec((0..6_u32, 0..8_usize), 1..50)) {
         let s = at_any_time(moves);

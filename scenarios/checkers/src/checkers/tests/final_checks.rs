@@ -1,4 +1,4 @@
-//! Durability and convergence.
+//! Tests of durability and convergence.
 
 use std::sync::Arc;
 
@@ -163,7 +163,7 @@ fn checkers_of_whole_values_say_which_kind_of_object_they_skip() {
         ),
     ] {
         let mut s = Sketch::new();
-        // A forgotten update must not decide the kind.
+        // An update that has been cut from the history must not determine the key's type.
         s.reads(1, None);
         s.begin(0, Function::Enqueue("a".into()));
         s.history.cut(2);
@@ -211,7 +211,7 @@ fn contents_are_not_judged_before_the_replicas_settle() {
     }
 }
 
-/// Who can't say what statements do to keys does not say that a guarantee holds.
+/// A checker that cannot interpret statements must not report that its guarantee holds.
 #[test]
 fn no_judge_of_keys_passes_statements() {
     let mut s = Sketch::new();

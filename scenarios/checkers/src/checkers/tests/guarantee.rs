@@ -1,4 +1,5 @@
-//! The lattice: verdicts of all judges never contradict it, and it holds no more than is true.
+//! Checks that the checkers' verdicts never contradict the lattice, and that the lattice contains
+//! only true implications.
 
 use std::collections::BTreeSet;
 
@@ -12,7 +13,7 @@ use crate::checkers::guarantee::{self, LATTICE, Standing, implies};
 use crate::checkers::{CATALOG, Finding, Order, Setting, find};
 use crate::history::History;
 
-/// What each judge says by itself: whether the guarantee holds, where it can tell.
+/// Returns each checker's own verdict on whether its guarantee holds, or `None` if it is undecided.
 fn verdicts(history: &History) -> Vec<(&'static str, Option<bool>)> {
     let setting = setting_of(history);
     let question = asked(history, &setting);
@@ -79,40 +80,43 @@ proptest! {
     }
 }
 
-/// Histories that tell guarantees apart.
+/// Returns histories that distinguish the guarantees.
 fn examples() -> Vec<History> {
     let all = [
-        // Only `cm`, only `ccv`, and neither of the two.
+        // These histories satisfy only `cm`, only `ccv`, and neither, respectively.
         small("w0 x=1, r0 x=2, w1 x=2, r1 x=3, w2 x=3, r2 x=1"),
         small("w0 x=1, w1 y=1, w1 x=2, w1 z=1, r2 x=1, r2 y, r2 z=1, r2 x=1"),
         small("w0 x=1, w1 x=2, r2 x=1, r2 x=2, r2 x=1"),
-        // Both read what the other has not written yet.
+        // Each session reads a value that the other has not written yet.
         small("r0 x=2, w0 y=1, r1 y=1, w1 x=2"),
         small("w0 x=1, r0 x"),
         small("w0 x=1, r1 x=1, r1 x"),
-        // The question after the answer.
+        // The answer is visible before the question.
         small("w0 x=1, r1 x=1, w1 y=2, r2 y=2, r2 x"),
         small("w0 x=1, w0 y=2, r1 y=2, r1 x"),
-        // Each has written and sees only that: not sequential.
+        // Each session writes and does not see the other's write, which is not sequentially
+        // consistent.
         small("w0 x=1, r0 y, w1 y=1, r1 x"),
-        // Legal in some order, but not in that of real time.
+        // These histories are legal in some order, but not in real-time order.
         small("w0 x=1, r1 x"),
         small("r0 x=1, w1 x=1"),
         small("w0 x=1, r1 x=1"),
-        // One's own write, hidden by an older one of somebody else.
+        // A session's own write is hidden by another session's older write.
         small("w1 x=1, w0 x=2, r0 x=1"),
         small("w0 x=1, w1 x=2, r2 x=2, r2 x=1"),
-        // A session sees the other's second write of x, its write of y and then, in its own order, the first.
+        // A session sees another session's later write to x and its write to y. It then sees the
+        // first write to x again, because it orders the writes in its own way.
         small("w0 x=w, r2 x=w, r2 z, w1 z=u, w1 x=v, w1 y=t, r2 z=u, r2 y=t, r2 x=w"),
         // Two readers see two concurrent writes in different orders.
         small("w0 x=1, w1 x=2, r2 x=1, r2 x=2, r3 x=2, r3 x=1"),
-        // A list shows the answer before the question, and only `writes-follow-reads` minds.
+        // A list shows the answer before the question, which violates only `writes-follow-reads`.
         small("a0 x=question, r1 x=[question], a1 x=answer, r2 x=[answer question]"),
     ];
     all.into()
 }
 
-/// The ladder. What goes by real time alone, and staleness, stands beside it.
+/// The guarantees of the main hierarchy. Staleness and the purely real-time guarantees are not part
+/// of it.
 const APART: [&str; 12] = [
     "read-your-writes",
     "monotonic-reads",
@@ -146,7 +150,8 @@ fn whatever_the_lattice_leaves_out_is_false_of_some_history() {
     }
     let mut missing = Vec::new();
     for stronger in APART {
-        // No history of registers contradicts it, as its chapter says.
+        // Skip `monotonic-writes`, which no history of registers can violate, as its documentation
+        // explains.
         for weaker in APART.into_iter().filter(|it| *it != "monotonic-writes") {
             if !implies(stronger, weaker) && !told_apart.contains(&(stronger, weaker)) {
                 missing.push((stronger, weaker));

@@ -1,5 +1,6 @@
-//! Stores that keep a promise by construction are never accused of breaking it, whatever else happens: operations at
-//! once, refusals, unknown outcomes that take effect late or never.
+//! Checks that there are no false positives for stores that keep a guarantee by construction. The
+//! histories include concurrent operations, rejections, and unknown outcomes that take effect late
+//! or never.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -15,24 +16,24 @@ use crate::history::{Function, OperationId, Value};
 const SESSIONS: u32 = 4;
 const KEYS: [&str; 2] = ["x", "y"];
 
-/// A store with one log. Updates take their places in it at one moment each.
+/// A store with a single log, to which each update is appended at a single moment.
 #[derive(Default)]
 struct Store {
     sketch: Sketch,
     log: Vec<(&'static str, Option<String>)>,
-    /// Updates that were invoked, have no place in the log and may still get one.
+    /// The updates that have been invoked and are not in the log, but may still be appended.
     pending: Vec<OperationId>,
-    /// What open reads will return.
+    /// The values that open reads will return.
     answers: BTreeMap<OperationId, Option<String>>,
-    /// How much of the log each session's replica has applied.
+    /// The number of log entries that each session's replica has applied.
     applied: [usize; SESSIONS as usize],
 }
 
-/// Where reads go.
+/// The replica that serves reads.
 #[derive(Clone, Copy, PartialEq)]
 enum Routing {
     Leader,
-    /// Each session to a replica of its own, which lags.
+    /// Each session reads from its own lagging replica.
     Sticky,
 }
 
@@ -65,7 +66,7 @@ impl Store {
         }
     }
 
-    /// An update gets its place, or a read its answer.
+    /// Appends a pending update to the log, or fixes the result of an open read.
     fn take_effect(&mut self, routing: Routing, which: u8) {
         if which.is_multiple_of(2) && !self.pending.is_empty() {
             let id = self
@@ -175,7 +176,8 @@ proptest! {
         }
     }
 
-    /// Planted: the store forgets the acknowledged update of a key that was invoked last, and all after it.
+    /// Injects a bug that makes the store lose a key's last-invoked acknowledged update and all
+    /// later updates.
     #[test]
     fn a_log_that_lost_its_last_acknowledged_update_is_caught(steps in steps()) {
         let mut store = run(Routing::Leader, &steps);

@@ -1,4 +1,5 @@
-//! Session guarantees event by event: what is said of each beginning of a history is what the judge of the whole says of it.
+//! Checks that the online verdict on each prefix of a history matches that of the whole-history
+//! checker.
 
 use proptest::prelude::*;
 use seedbed_sim::{Instant, Span};
@@ -12,20 +13,23 @@ use crate::history::{Function, History, OperationId};
 
 const SESSIONS: usize = 3;
 
-/// What happens next, drawn: by whom, to which key, what, and how it ends.
+/// A random step, which selects a session, a key, an operation and its outcome.
 type Draw = (usize, bool, u8, u8, u8);
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Kind {
-    /// Reads and writes of unique values, all of which are acknowledged: everything can be told event by event.
+    /// The history contains only reads and acknowledged writes of unique values, so every verdict
+    /// can be given online.
     Plain,
-    /// And operations that fail or of which nobody knows the end.
+    /// The history also contains operations that fail or have an unknown outcome.
     Unlucky,
-    /// And deletes, repeated values, values from nowhere, and sessions that do two things at once.
+    /// The history also contains deletes, repeated values, values that were never written, and
+    /// concurrent operations within a session.
     Strange,
 }
 
-/// A history of sessions that do one thing after the other, except in strange ones.
+/// Builds a history in which each session performs one operation at a time, unless `kind` is
+/// `Strange`.
 fn history(draws: &[Draw], kind: Kind) -> History {
     let mut s = Sketch::new();
     let mut open: Vec<Vec<OperationId>> = vec![Vec::new(); SESSIONS];
@@ -60,7 +64,7 @@ fn history(draws: &[Draw], kind: Kind) -> History {
             61..=64 if is_read && kind == Kind::Strange => s.got(id, Some("9")),
             _ if is_read => {
                 let of_key = &written[usize::from(&*s.history.operation(id).key == "y")];
-                // Mostly something, and mostly not the oldest.
+                // Reads usually return a value, and usually not the oldest one.
                 let value = match usize::from(which) % (of_key.len() + 1) {
                     0 => None,
                     n => Some(of_key[of_key.len() - n].clone()),
@@ -73,7 +77,7 @@ fn history(draws: &[Draw], kind: Kind) -> History {
     s.history
 }
 
-/// What the judge of the whole says.
+/// Returns the finding of the whole-history checker.
 fn whole(entry: &CatalogEntry, terms: Terms, history: &History) -> Finding {
     let setting = Setting::default().on(terms);
     let question = Question {
@@ -85,7 +89,8 @@ fn whole(entry: &CatalogEntry, terms: Terms, history: &History) -> Finding {
     entry.judge(&question).expect("registers are known").finding
 }
 
-/// All that can go along where it is asked for, on some of the terms that each understands.
+/// Iterates over the checkers that run online on request, pairing each with a selection of the
+/// parameters that it accepts.
 fn live() -> impl Iterator<Item = (&'static CatalogEntry, Terms)> {
     let entries = CATALOG
         .iter()
@@ -108,7 +113,8 @@ fn live() -> impl Iterator<Item = (&'static CatalogEntry, Terms)> {
     })
 }
 
-/// Goes along with a history, and compares what is said of each of its beginnings.
+/// Feeds a history to an online checker, and compares its verdict on each prefix with that of the
+/// whole-history checker.
 fn compare(entry: &CatalogEntry, terms: Terms, history: &History, kind: Kind) {
     let mut ladder = Ladder::asked(&[(entry.name, terms)]);
     let mut stands = false;
@@ -181,7 +187,7 @@ proptest! {
     }
 }
 
-/// What an online checker finds, and withdraws.
+/// Returns the violations that an online checker reports and withdraws.
 fn news(check: &str, history: &History) -> Vec<News> {
     let mut news = Vec::new();
     Ladder::asked(&[(check, Terms::default())]).observe(history, &mut news);
@@ -193,7 +199,8 @@ fn news(check: &str, history: &History) -> Vec<News> {
     news
 }
 
-/// A history may come to say less: once a value is written twice, nobody knows any more which of the writes a read has seen.
+/// A longer history can prove less than a shorter one. Once a value is written twice, a read no
+/// longer identifies which write it saw.
 #[test]
 fn what_fell_is_taken_back_when_a_value_is_written_again() {
     let check = "read-your-writes-across-devices";
@@ -216,7 +223,8 @@ fn what_fell_is_taken_back_when_a_value_is_written_again() {
 
 #[test]
 fn a_circle_is_found_at_the_read_that_closes_it() {
-    // Each reads the other's value after its own: figure 2a of the causal judges' paper.
+    // Each session reads the other's value after writing its own, as in figure 2a of Bouajjani et
+    // al.
     let mut s = Sketch::new();
     s.does(0, write("1"));
     s.does(1, write("2"));

@@ -1,5 +1,5 @@
-//! The checkers are judged: by hand-made histories, by an oracle that enumerates orders, and by stores that keep their
-//! promises.
+//! Tests of the checkers, using hand-written histories, an oracle that enumerates orders, and
+//! stores that are correct by construction.
 
 mod availability;
 mod bounded_staleness;
@@ -32,7 +32,7 @@ use super::{
     ReplicaContents, Setting, Terms, Verdict, find,
 };
 
-/// The verdict and all anomalies of one online checker.
+/// Returns the verdict and all anomalies of one online checker.
 fn judge(check: &str, history: &History) -> (Verdict, Vec<Anomaly>) {
     let mut ladder = Ladder::new();
     let mut found = Vec::new();
@@ -50,7 +50,7 @@ fn judge(check: &str, history: &History) -> (Verdict, Vec<Anomaly>) {
     (verdict, found)
 }
 
-/// What a judge of the catalog says of a history that is over, on some terms.
+/// Returns the verdict of a catalog checker on a finished history, under the given settings.
 fn ask(check: &str, history: &History, finals: Option<&FinalState>, setting: &Setting) -> Verdict {
     let entry = find(check).expect("a checker of the catalog");
     let question = Question {
@@ -60,7 +60,7 @@ fn ask(check: &str, history: &History, finals: Option<&FinalState>, setting: &Se
     entry.verdict(&question, setting.terms)
 }
 
-/// A history that is over, and how to read it.
+/// Builds the question for a finished history.
 fn asked<'a>(history: &'a History, setting: &'a Setting) -> Question<'a> {
     Question {
         history,
@@ -70,7 +70,8 @@ fn asked<'a>(history: &'a History, setting: &'a Setting) -> Question<'a> {
     }
 }
 
-/// Keys are registers, unless something is appended or a list is shown.
+/// Returns settings that treat keys as registers, or as lists if the history has an append or a
+/// read of a list.
 fn setting_of(history: &History) -> Setting {
     let appends = |operation: &Operation| matches!(operation.function, Function::Append(_));
     let shows_list = |operation: &Operation| matches!(operation.returned(), Some(Value::List(_)));
@@ -85,13 +86,13 @@ fn setting_of(history: &History) -> Setting {
     }
 }
 
-/// What a judge of registers or lists finds.
+/// Returns the finding of a checker for registers or lists.
 fn finding(check: Check, history: &History) -> Finding {
     let ruled = check(&asked(history, &setting_of(history)));
     ruled.expect("registers and lists are known").finding
 }
 
-/// Whether it holds. It must be possible to tell.
+/// Returns whether the guarantee holds. Panics if the result is undecided.
 fn holds(check: Check, history: &History) -> bool {
     match finding(check, history) {
         Finding::Holds => true,
@@ -100,8 +101,9 @@ fn holds(check: Check, history: &History) -> bool {
     }
 }
 
-/// A history of one key: a session writes, another one reads, and answers come at any time and may be anything that was
-/// written by then. Zero begins a write, one and two a read, and all else ends what is open.
+/// Builds a history of one key, in which one session writes and another reads. Responses arrive at
+/// any time, and may return any value written by then. In `moves`, 0 starts a write, 1 and 2 start
+/// a read, and any other number completes an open operation.
 fn at_any_time(moves: Vec<(u32, usize)>) -> Sketch {
     let mut s = Sketch::new();
     let (mut open, mut written) = (Vec::new(), Vec::<String>::new());
@@ -128,7 +130,7 @@ fn at_any_time(moves: Vec<(u32, usize)>) -> Sketch {
     s
 }
 
-/// The setting with these terms.
+/// Returns the default settings with these terms.
 fn on(terms: Terms) -> Setting {
     Setting {
         terms,
@@ -136,7 +138,7 @@ fn on(terms: Terms) -> Setting {
     }
 }
 
-/// What replicas called `r1`, `r2` and so on hold under `x` in the end.
+/// Returns a final state in which the replicas `r1`, `r2` and so on hold these values for `x`.
 fn holding(values: &[Option<Value>]) -> FinalState {
     let replica = |(index, value): (usize, &Option<Value>)| ReplicaContents {
         keys: KeyRange::default(),
@@ -150,7 +152,7 @@ fn holding(values: &[Option<Value>]) -> FinalState {
     }
 }
 
-/// The same history, in which one operation returned something else.
+/// Returns a copy of the history in which one operation has a different result.
 pub(super) fn with_answer(
     history: &History,
     which: OperationId,
@@ -177,13 +179,13 @@ pub(super) fn with_answer(
     sketch.history
 }
 
-/// A list of texts.
+/// Builds a list of texts.
 fn list(elements: &[&str]) -> Value {
     let elements: Vec<Value> = elements.iter().map(|it| Value::from(*it)).collect();
     Value::List(elements.into())
 }
 
-/// Why a verdict was not given.
+/// Returns the reason why no verdict was given.
 fn why(verdict: &Verdict) -> &str {
     match &verdict.judgement {
         Judgement::NotJudged(reason) => reason,

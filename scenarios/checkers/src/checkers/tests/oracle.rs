@@ -1,4 +1,4 @@
-//! Small histories, judged by definition: all orders of the updates are tried.
+//! Checks small histories against the definitions, by trying all orders of the updates.
 
 use proptest::prelude::*;
 
@@ -6,13 +6,15 @@ use super::judge;
 use crate::history::sketch::{Sketch, write};
 use crate::history::{Function, History, Operation, OperationId, Place};
 
-/// More would take the oracle too long, and show nothing new.
+/// The maximum number of operations. More would make the oracle too slow without revealing anything
+/// new.
 const OPERATIONS_MAX: usize = 8;
-/// All orders of so many are tried.
+/// The maximum number of updates. The oracle tries every order of these updates.
 const UPDATES_MAX: usize = 4;
 
-/// Grows a history of one key by one event that the numbers choose: an operation begins in a session that is free (or
-/// any, if sessions may do several things at once), or one ends.
+/// Adds one event, chosen by the given numbers, to a history of one key. The event either completes
+/// an operation or starts one. If `one_at_a_time` is set, only an idle session can start an
+/// operation.
 fn grow(sketch: &mut Sketch, one_at_a_time: bool, (kind, session, which): (u8, u8, u8)) {
     let open = sketch.history.open_operations();
     let session = u32::from(session % 3);
@@ -68,7 +70,7 @@ fn history(one_at_a_time: bool) -> impl Strategy<Value = History> {
     })
 }
 
-/// The definitions, on a history of one key, without any cleverness.
+/// A brute-force implementation of the definitions, for a history of one key.
 struct Oracle<'a> {
     history: &'a History,
     /// All orders of the updates that may have taken effect.
@@ -138,7 +140,7 @@ impl<'a> Oracle<'a> {
         self.history.completed(earlier) < Some(self.history.invoked(later))
     }
 
-    /// The reads of a session that returned something, in order of their ends.
+    /// Returns a session's successful reads, in order of completion.
     fn reads(&self, session: u32) -> Vec<OperationId> {
         let mut reads: Vec<OperationId> = self
             .history
@@ -158,7 +160,7 @@ impl<'a> Oracle<'a> {
             .map(|o| o.id)
     }
 
-    /// Whether a delete that is visible to `read` stands in `order` after all of `before`.
+    /// Returns whether a delete that is visible to `read` comes after all of `before` in `order`.
     fn deleted_after(
         &self,
         order: &[OperationId],
@@ -264,7 +266,7 @@ fn place(order: &[OperationId], id: OperationId) -> usize {
         .expect("it is in the order")
 }
 
-/// What a checker says: whether the guarantee held.
+/// Returns whether the guarantee holds according to the named checker.
 fn holds(check: &str, history: &History) -> bool {
     judge(check, history)
         .0

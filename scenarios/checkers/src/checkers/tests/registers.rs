@@ -1,13 +1,13 @@
-//! Small histories, for judging judges, as papers write them down.
+//! Small histories for testing checkers, written in a notation like that of the papers.
 
 use proptest::prelude::*;
 
 use crate::history::sketch::{Sketch, write};
 use crate::history::{Completion, Function, History, Value};
 
-/// A history of operations that end as soon as they have begun, in this order. A letter says what a session (a number)
-/// does to a key: `w0 x=1` writes, `d0 x` deletes, `a0 x=1` appends, `r1 x=1` reads and gets 1, `r1 x=[1 2]` gets a list,
-/// and `r1 x` nothing.
+/// Parses a history of operations that complete immediately, in the given order. Each operation is
+/// a letter, a session number and a key. `w0 x=1` writes, `d0 x` deletes, and `a0 x=1` appends.
+/// `r1 x=1` reads 1, `r1 x=[1 2]` reads a list, and `r1 x` reads nothing.
 pub(super) fn small(said: &str) -> History {
     let mut reads = Reads::new();
     for step in said.split(", ") {
@@ -39,7 +39,8 @@ pub(super) fn small(said: &str) -> History {
     reads.history()
 }
 
-/// A history in which everything ends as soon as it has begun, in the order in which it is written down.
+/// A builder for a history in which operations complete immediately, in the order in which they are
+/// added.
 #[derive(Default)]
 pub(super) struct Reads {
     sketch: Sketch,
@@ -95,8 +96,9 @@ impl Reads {
 
 const KEYS: [&str; 2] = ["x", "y"];
 
-/// Histories of at most so many operations in three sessions and two keys: unique values, and reads that return any of
-/// them, whoever writes it and whenever, or nothing.
+/// Generates histories of at most `operations_max` operations, with three sessions and two keys.
+/// Values are unique, and a read returns either nothing or a value written by any session at any
+/// time.
 pub(super) fn small_history(operations_max: usize) -> impl Strategy<Value = History> {
     let operation = (
         0..3_u32,
@@ -105,7 +107,7 @@ pub(super) fn small_history(operations_max: usize) -> impl Strategy<Value = Hist
         any::<prop::sample::Index>(),
     );
     prop::collection::vec(operation, operations_max.min(3)..=operations_max).prop_map(|drawn| {
-        // One key in four draws of five, so that there is more to contradict.
+        // Most operations use the same key, which makes contradictions more likely.
         let key = |which: u8| KEYS[usize::from(which == 0)];
         let written: Vec<(usize, &str)> = drawn
             .iter()
@@ -131,8 +133,8 @@ pub(super) fn small_history(operations_max: usize) -> impl Strategy<Value = Hist
     })
 }
 
-/// Histories of at most so many operations in three sessions and one key or two: two values that are written again and
-/// again, deletes, and reads that return anything.
+/// Generates histories of at most `operations_max` operations, with three sessions and one or two
+/// keys. They contain repeated writes of two values, deletes, and reads with arbitrary results.
 pub(super) fn repetitive_history(operations_max: usize) -> impl Strategy<Value = History> {
     let operation = (0..3_u32, 0..4_u8, 0..9_u8);
     prop::collection::vec(operation, operations_max.min(3)..=operations_max).prop_map(|drawn| {

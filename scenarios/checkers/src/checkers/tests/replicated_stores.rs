@@ -1,5 +1,6 @@
-//! Stores of several replicas that keep one promise by construction and break another: the judges must pass the one and
-//! catch the other, in histories of hundreds of operations.
+//! Tests with replicated stores that keep one guarantee by construction and violate another. In
+//! histories of hundreds of operations, the checkers must confirm the first guarantee and detect
+//! violations of the second.
 
 use std::collections::BTreeSet;
 
@@ -14,34 +15,36 @@ use crate::history::History;
 
 const SESSIONS: usize = 4;
 const KEYS: usize = 6;
-/// As many histories of each store.
+/// The number of histories generated for each store.
 pub(super) const HISTORIES: usize = 24;
 
-/// How an update comes to the replica of another session.
+/// The way in which an update reaches other sessions' replicas.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Delivery {
-    /// It is everywhere at once.
+    /// Updates reach all replicas immediately.
     AtOnce,
-    /// In the order of one log. Who writes has caught up.
+    /// Updates arrive in the order of a single log. A session catches up before it writes.
     InLogOrder,
-    /// After all that its session knew of.
+    /// An update arrives only after all the updates that its session had seen.
     Causally,
-    /// After what its session wrote before.
+    /// An update arrives after its session's earlier writes.
     InSessionOrder,
-    /// In any order.
+    /// Updates arrive in any order.
     Anyhow,
 }
 
-/// Which of two updates is the later one.
+/// The rule that decides which of two updates wins.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) enum Settled {
-    /// Which was written later.
+    /// The update that was written later wins.
     ByCommit,
-    /// Whatever a replica got last.
+    /// The update that a replica received last wins.
     ByArrival,
-    /// One order of all, which keeps only that of each session.
+    /// The winner is determined by a single total order that preserves only the order within each
+    /// session.
     AfterOnesOwn,
-    /// One order of all, which puts an update after all that its session had read.
+    /// The winner is determined by a single total order in which an update follows everything that
+    /// its session had read.
     AfterWhatWasRead,
 }
 
@@ -49,15 +52,16 @@ pub(super) enum Settled {
 pub(super) struct Kind {
     pub(super) delivery: Delivery,
     pub(super) settled: Settled,
-    /// Whether a session's updates are at its replica at once.
+    /// Whether a session's updates reach its own replica immediately.
     pub(super) sees_own: bool,
-    /// Whether a read finds only some of what others wrote, each time anew.
+    /// Whether each read sees only a fresh random subset of the other sessions' writes.
     pub(super) forgets: bool,
     /// Whether keys are lists that are appended to.
     pub(super) is_list: bool,
 }
 
-/// Each session has a replica of its own, which shows it its own updates and forgets nothing.
+/// Returns a store in which each session has its own replica, which shows the session's own updates
+/// and forgets nothing.
 pub(super) const fn store(delivery: Delivery, settled: Settled) -> Kind {
     Kind {
         delivery,
@@ -71,9 +75,9 @@ pub(super) const fn store(delivery: Delivery, settled: Settled) -> Kind {
 struct Update {
     session: usize,
     key: usize,
-    /// Where it stands in the order of all.
+    /// The update's position in the total order.
     rank: usize,
-    /// What its session knew of.
+    /// The updates that this update's session had already seen.
     after: BTreeSet<usize>,
 }
 
@@ -81,9 +85,9 @@ struct Store {
     kind: Kind,
     reads: Reads,
     updates: Vec<Update>,
-    /// What each replica has, in the order of its arrival.
+    /// The updates that each replica has, in order of arrival.
     held: [Vec<usize>; SESSIONS],
-    /// The highest rank that a session has written, or read.
+    /// The highest rank that each session has written or read.
     rank: [usize; SESSIONS],
 }
 
@@ -179,7 +183,8 @@ impl Store {
         };
     }
 
-    /// An update or two come to a replica. That is less than is written, so that replicas fall behind.
+    /// Delivers one or two updates to a replica. Delivery is slower than the write rate, so
+    /// replicas fall behind.
     fn deliver(&mut self, session: usize, which: u8) {
         for _ in 0..=which % 2 {
             let held: BTreeSet<usize> = self.held[session].iter().copied().collect();
@@ -205,7 +210,7 @@ impl Store {
     }
 }
 
-/// Histories of this store, each of some hundred operations.
+/// Generates histories of this store, each with a few hundred operations.
 pub(super) fn histories(kind: Kind) -> Vec<History> {
     let draws = prop::collection::vec(any::<Draw>(), 250..500);
     let mut runner = TestRunner::deterministic();
@@ -216,7 +221,7 @@ pub(super) fn histories(kind: Kind) -> Vec<History> {
     drawn.take(HISTORIES).collect()
 }
 
-/// Whether a guarantee holds, where its judge can tell.
+/// Returns whether a guarantee holds, or `None` if its checker is undecided.
 pub(super) fn judged(guarantee: &str, history: &History) -> Option<bool> {
     let judge = find(guarantee).expect("a guarantee of the catalog");
     let ruling = judge.judge(&asked(history, &setting_of(history)));
@@ -227,7 +232,8 @@ pub(super) fn judged(guarantee: &str, history: &History) -> Option<bool> {
     }
 }
 
-/// The store keeps some guarantees in each history, and breaks others in one of them at least.
+/// Checks that the store satisfies each guarantee in `keeps` in every history, and violates each
+/// guarantee in `breaks` in at least one history.
 fn keeps_and_breaks(kind: Kind, keeps: &[&str], breaks: &[&str]) {
     let histories = histories(kind);
     for guarantee in keeps {

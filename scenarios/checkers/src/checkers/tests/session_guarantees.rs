@@ -1,4 +1,5 @@
-//! Hand-made histories: legal ones that must pass, illegal ones that must be caught at the right operation.
+//! Hand-written histories. The legal ones must pass, and the illegal ones must be flagged at the
+//! right operation.
 
 use super::{asked, judge};
 use crate::checkers::{Judgement, Ladder, News, Setting, Terms, find};
@@ -14,7 +15,8 @@ fn assert_holds(check: &str, history: &History) {
     assert_eq!(judge(check, history).0.judgement, Judgement::Holds);
 }
 
-/// Violated exactly once, by these operations, of which the last is the culprit.
+/// Asserts that the guarantee is violated exactly once and that the witness consists of
+/// `operations`, with the offending operation last.
 fn assert_falls(check: &str, history: &History, operations: &[OperationId]) {
     let (verdict, found) = judge(check, history);
     assert_eq!(verdict.holds(), Some(false), "{check} should fall");
@@ -35,7 +37,7 @@ fn reading_nothing_after_ones_own_acknowledged_write_breaks_read_your_writes() {
     assert_holds(MONOTONIC_READS, &s.history);
 }
 
-/// Whether a user sees their own updates on all of their devices.
+/// Returns whether users see their own updates on all of their devices.
 fn holds_across_devices(history: &History) -> bool {
     let entry = find("read-your-writes-across-devices").expect("it is in the catalog");
     let verdict = entry.verdict(&asked(history, &Setting::default()), Terms::default());

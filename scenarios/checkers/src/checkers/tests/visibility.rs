@@ -1,4 +1,5 @@
-//! Session guarantees by visibility: their formulas, over all visibilities and arbitrations of small histories.
+//! Tests the visibility-based session guarantees against their formulas, by trying all visibilities
+//! and arbitrations of small histories.
 
 use proptest::prelude::*;
 
@@ -10,7 +11,7 @@ use crate::checkers::visibility::{
 use crate::checkers::{Check, Finding, consistent_prefix};
 use crate::history::{Function, History, Operation, Value};
 
-/// Which formula has to be satisfied.
+/// The formula to satisfy.
 #[derive(Clone, Copy, Debug, PartialEq)]
 enum Formula {
     ReadYourWrites,
@@ -28,7 +29,8 @@ const FORMULAS: [(Formula, Check); 5] = [
     (Formula::Pram, pram::check),
 ];
 
-/// The formulas, over all visibilities and arbitrations. Visibility is a set of updates for each read.
+/// An oracle that evaluates the formulas over all visibilities and arbitrations. A visibility
+/// assigns a set of updates to each read.
 struct Oracle<'a> {
     operations: Vec<&'a Operation>,
     updates: Vec<usize>,
@@ -74,7 +76,7 @@ impl<'a> Oracle<'a> {
         false
     }
 
-    /// Tries all sets of visible updates for one read after another.
+    /// Tries all sets of visible updates for each read in turn.
     fn visibilities(&self, formula: Formula, order: &[usize], visible: &mut Vec<u8>) -> bool {
         let Some(&read) = self.reads.get(visible.len()) else {
             return formula != Formula::Pram || self.is_acyclic(visible);
@@ -98,7 +100,7 @@ impl<'a> Oracle<'a> {
         place.is_some_and(|place| set & 1 << place != 0)
     }
 
-    /// Whether a read returns what it should when these updates are visible to it.
+    /// Returns whether a read's result is correct if the updates in `set` are visible to it.
     fn explains(&self, read: usize, order: &[usize], set: u8) -> bool {
         let reader = self.operations[read];
         let mut seen = order
@@ -147,7 +149,7 @@ impl<'a> Oracle<'a> {
         }
     }
 
-    /// Whether what is visible and the order of sessions run in no circle.
+    /// Returns whether the union of visibility and session order is acyclic.
     fn is_acyclic(&self, visible: &[u8]) -> bool {
         let comes_before = |earlier: usize, later: usize| {
             let read = self.reads.iter().position(|&it| it == later);
@@ -174,7 +176,8 @@ fn agrees(history: &History) -> Result<(), TestCaseError> {
     Ok(())
 }
 
-/// Histories of lists: reads show some of the elements, in some order.
+/// Generates histories of lists, in which each read returns some of the elements in an arbitrary
+/// order.
 fn small_lists() -> impl Strategy<Value = History> {
     let operation = (0..2_u32, any::<bool>(), any::<bool>(), any::<u64>());
     prop::collection::vec(operation, 3..=6).prop_map(|drawn| {
@@ -276,7 +279,7 @@ fn texts_are_read_as_what_was_appended_to_them() {
     let texts = |found: &str| small(&format!("a0 x=x 0 1 y, a0 x=x 0 2 y, r1 x={found}"));
     assert!(holds(monotonic_writes::check, &texts("x 0 1 yx 0 2 y")));
     assert!(!holds(monotonic_writes::check, &texts("x 0 2 yx 0 1 y")));
-    // Nobody appended that.
+    // No session appended this element.
     assert!(!holds(monotonic_writes::check, &texts("x 0 3 y")));
     let unclear = small("a0 x=a, a0 x=aa, r1 x=aa");
     let found = finding(monotonic_writes::check, &unclear);

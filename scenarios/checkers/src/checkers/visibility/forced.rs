@@ -1,4 +1,4 @@
-//! Forced edges: which update must have been arbitrated before which.
+//! Forced edges, which record that one update must have been arbitrated before another.
 
 use std::collections::BTreeMap;
 
@@ -10,42 +10,46 @@ use crate::history::History;
 
 use super::{shown, source};
 
-/// What reads force, as it is collected.
+/// A collector for the edges that reads force.
 pub(super) struct Forced<'a> {
     history: &'a History,
     acts: &'a Acts,
     guarantee: &'static str,
     graph: Graph,
-    /// Proofs that need no circle.
+    /// The violations that were found without needing a cycle.
     found: Vec<Witness>,
-    /// How many edges were forced.
+    /// The number of forced edges.
     edges: u64,
 }
 
-/// Updates of which all before any place can be named at once.
+/// A sequence of updates, any prefix of which can be referred to as a single node.
 #[derive(Clone, Debug)]
 pub(super) struct Prefix {
     of: Of,
     updates: Vec<ActId>,
-    /// What makes each of them visible: itself, or the read that returned it.
+    /// For each update, the operation that makes it visible. This is either the update itself or
+    /// the read that returned it.
     by: Vec<ActId>,
-    /// For the first updates: the knot of all up to there.
+    /// The auxiliary nodes created so far. The node at each index stands for all updates up to that
+    /// index.
     knots: Vec<ActId>,
-    /// For an update of the prefix: up to where others were put before it.
+    /// Maps an update in the sequence to the length of the prefix that has already been ordered
+    /// before that update.
     covered: BTreeMap<ActId, usize>,
 }
 
-/// What a prefix is made of.
+/// The origin of the updates in a prefix.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Of {
-    /// What a session wrote, each update once, in the order of acts.
+    /// The updates that a session wrote, each listed once, in order of invocation.
     Written,
-    /// What a session read. Who reads an update, then another one, and then the first again has shown a circle.
+    /// The updates that a session read. Reading one update, then another, and then the first again
+    /// implies a cycle.
     Read,
 }
 
 impl Prefix {
-    /// A prefix of nothing yet.
+    /// Creates an empty prefix.
     pub(super) const fn new(of: Of) -> Self {
         Self {
             of,
@@ -56,14 +60,15 @@ impl Prefix {
         }
     }
 
-    /// Where an update stands among what the session wrote.
+    /// Returns the position of an update among the first `len` updates that the session wrote.
     fn place_of(&self, len: usize, update: ActId) -> Option<usize> {
         let place = self.updates[..len].partition_point(|&it| it < update);
         let is_there = self.of == Of::Written && self.updates[..len].get(place) == Some(&update);
         is_there.then_some(place)
     }
 
-    /// Adds an update, which an act makes visible: its own, or a read that returned it.
+    /// Adds an update that the operation `by` makes visible. `by` is either the update itself or a
+    /// read that returned it.
     pub(super) fn push(&mut self, update: ActId, by: ActId) {
         if self.updates.last() != Some(&update) {
             self.updates.push(update);
@@ -71,18 +76,18 @@ impl Prefix {
         }
     }
 
-    /// How many updates there are.
+    /// Returns the number of updates.
     pub(super) fn len(&self) -> usize {
         self.updates.len()
     }
 
-    /// The update that came last before a place.
+    /// Returns the last of the first `len` updates.
     pub(super) fn last(&self, len: usize) -> Option<ActId> {
         self.updates[..len].last().copied()
     }
 }
 
-/// A list's elements, for looking them up.
+/// Returns a list's elements, sorted for binary search.
 pub(super) fn in_order(list: &[ActId]) -> Vec<ActId> {
     let mut list = list.to_vec();
     list.sort_unstable();
@@ -106,13 +111,13 @@ impl<'a> Forced<'a> {
         forced
     }
 
-    /// One update comes before another, and why.
+    /// Records that `earlier` precedes `later`, with the reason.
     pub(super) fn edge(&mut self, earlier: ActId, later: ActId, why: Why) {
         self.graph.add(earlier, later, why);
         self.edges += 1;
     }
 
-    /// What a read shows of the order by itself: the elements of a list, one after the other.
+    /// Adds the edges that a read of a list reveals directly, between its consecutive elements.
     pub(super) fn list(&mut self, read: ActId) {
         let acts = self.acts;
         if let Some(Source::List(list)) = source(&acts.all[read]) {
@@ -122,8 +127,9 @@ impl<'a> Forced<'a> {
         }
     }
 
-    /// All updates of a prefix were visible to a read of their key: each of them comes before the one that the read
-    /// returned, or is that one; or stands in the list that it returned.
+    /// Records that the first `len` updates of a prefix were visible to a read of their key. Each
+    /// of these updates must equal or precede the update that the read returned, or must appear in
+    /// the list that the read returned.
     pub(super) fn visible(&mut self, prefix: &mut Prefix, len: usize, read: ActId) {
         let Some(last) = prefix.last(len) else {
             return;
@@ -146,7 +152,7 @@ impl<'a> Forced<'a> {
         }
     }
 
-    /// All updates of a prefix come before another one.
+    /// Records that the first `len` updates of a prefix all precede `later`.
     pub(super) fn all_before(&mut self, prefix: &mut Prefix, len: usize, later: ActId, why: Why) {
         if len > 0 {
             let knot = self.knot(prefix, len - 1);
@@ -154,7 +160,8 @@ impl<'a> Forced<'a> {
         }
     }
 
-    /// The proofs: those that need no circle, or else the circle.
+    /// Returns the witnesses, including one for a cycle if there is one, and the number of states
+    /// examined.
     pub(super) fn judge(self) -> (Vec<Witness>, u64) {
         let Self {
             history,
@@ -172,7 +179,8 @@ impl<'a> Forced<'a> {
         (found, acts.all.len() as u64 + edges)
     }
 
-    /// All before a place come before an update that stands later in the prefix, or right there.
+    /// Orders the first `len` updates before `returned`, which is at position `len` or later in the
+    /// prefix.
     fn tie(&mut self, prefix: &mut Prefix, len: usize, returned: ActId, read: ActId) {
         let covered = prefix.covered.entry(returned).or_insert(0);
         if len > *covered {
@@ -195,7 +203,8 @@ impl<'a> Forced<'a> {
         prefix.covered.insert(returned, covered.max(len));
     }
 
-    /// An update had to be visible to a read, since an act of its session had made it so, and was not.
+    /// Records that a read missed an update that should have been visible because of `by`, an
+    /// operation in the same session.
     pub(super) fn missed(&mut self, update: ActId, by: ActId, read: ActId) {
         let (history, acts) = (self.history, self.acts);
         let operation = |act: ActId| history.operation(acts.all[act].operation);
@@ -242,7 +251,8 @@ impl<'a> Forced<'a> {
         ));
     }
 
-    /// The knot of all updates up to one, made where it is missing.
+    /// Returns the auxiliary node that stands for all updates up to `index`, creating it if
+    /// necessary.
     fn knot(&mut self, prefix: &mut Prefix, index: usize) -> ActId {
         for next in prefix.knots.len()..=index {
             let knot = self.graph.knot();

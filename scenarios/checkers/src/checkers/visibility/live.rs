@@ -1,35 +1,41 @@
-//! The same guarantees while a run goes on: at which event they fall.
+//! Online checkers for the visibility-based guarantees. They find the event at which each guarantee
+//! is violated.
 //!
-//! The judges of this folder look at a whole history. Here stands what can be said of each of its beginnings, event by
-//! event, with the same forced edges in an [order](super::order) that is kept as they come:
+//! The other checkers in this folder examine a whole history. This module gives a verdict on each
+//! prefix, event by event. It uses the same forced edges, and maintains an [order](super::order)
+//! incrementally as they arrive:
 //!
 //! ```text
 //!   event          r: session s reads x and gets w
-//!   forced         everything of x that the formula makes visible to r  ──ar──►  w
-//!   falls          when an edge closes a circle, or when nothing was returned though something was visible
+//!   forced         every update of x that the formula makes visible to r  ──ar──►  w
+//!   violated       when an edge closes a cycle, or when nothing was returned although an update was visible
 //! ```
 //!
-//! Two questions had to be answered for that.
+//! Online checking raises two questions.
 //!
-//! **Is a verdict final?** These guarantees do not know real time, so that a later event may explain an earlier one: a read
-//! that found nothing may have seen a delete that is issued only afterwards, and one that returned a value from nowhere
-//! a write of it. What was said of the shorter history is then *withdrawn*. A circle stays, since
-//! edges only come and never go. And what is not known yet can come to be a violation by another operation's end: a delete that
-//! fails explains nothing any more, and neither does a write that fails.
+//! **Is a verdict final?** These guarantees ignore real time, so a later event may explain an
+//! earlier one. A read that found nothing may have seen a delete that is issued only later, and a
+//! read of a value that was never written may have seen a later write. The verdict on the shorter
+//! history is then *withdrawn*. A cycle is permanent, since edges are never removed. Conversely,
+//! the completion of another operation can create a violation, because a delete or a write that
+//! fails no longer explains anything.
 //!
-//! **What can be told event by event?** What a read returned, where that is one update: a history of registers in which
-//! sessions do one thing at a time and no value is written twice. There the verdict on every beginning is exactly that
-//! of the judge of the whole; a test compares them event by event. Where a key with deletes was found empty, nobody
-//! knows which delete was seen, so that "falls" is still said and "holds" is not. Of everything else (lists,
-//! compare-and-set, repeated values, sessions that do several things at once) nothing is said until the end, when the judge of the
-//! whole says it in any case. So nothing is ever claimed that the verdict at the end contradicts.
+//! **Which histories can be checked online?** Each read must identify a single update. This holds
+//! for histories of registers in which each session performs one operation at a time and no value
+//! is written twice. For these, the verdict on every prefix is exactly that of the whole-history
+//! checker, and a test compares the two event by event. If a key with deletes was found empty, it
+//! is unknown which delete was seen, so the checker still reports violations but cannot confirm
+//! that the guarantee holds. For lists, compare-and-set, repeated values and concurrent operations
+//! within a session, there is no verdict until the whole-history checker runs at the end. An online
+//! verdict therefore never contradicts the final one.
 //!
-//! Of such histories `monotonic-writes` and `writes-follow-reads` can't be contradicted but by values from nowhere: see
-//! [the folder](super).
+//! In such histories, only reads of values that were never written can violate `monotonic-writes`
+//! and `writes-follow-reads`. See [the parent module](super).
 //!
-//! An event costs a look-up, and an edge for a read (with `pram` a look and an edge for each session). An edge
-//! against the order costs a search between its ends, which is given up where it grows too long. The proof is looked for
-//! once, when a guarantee falls, by the judge of the whole.
+//! Each event costs one lookup, and each read also adds an edge. With `pram`, a read costs a lookup
+//! and an edge per session. An edge that contradicts the current order requires a search between
+//! its endpoints, which is abandoned if it grows too long. When a guarantee is violated, the
+//! whole-history checker runs once to produce the proof.
 
 use crate::checkers::per_session::PerSession;
 use crate::checkers::story::{object, user};
@@ -45,10 +51,10 @@ use super::order::{Node, Order, Refused};
 use super::writes_follow_reads as wfr;
 use super::{monotonic_reads as mr, monotonic_writes as mw, pram as all, read_your_writes as ryw};
 
-/// More often than this nobody wants to hear that all is well after all.
+/// The maximum number of withdrawn violations, after which the online checker gives up.
 const WITHDRAWN_MAX: u32 = 8;
 
-/// No node.
+/// The sentinel for a missing node.
 const NONE: Node = Node::MAX;
 
 pub(crate) fn read_your_writes(terms: &Terms) -> Option<Box<dyn OnlineChecker>> {
@@ -71,43 +77,46 @@ pub(crate) fn pram(terms: &Terms) -> Option<Box<dyn OnlineChecker>> {
     Live::on(terms, "pram", all::check, Rule::Prefixes)
 }
 
-/// What is visible to a read.
+/// The rule that determines which updates are visible to a read.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Rule {
-    /// What the session wrote.
+    /// The updates that the session wrote.
     Own,
-    /// What the session read.
+    /// The updates that the session read.
     Seen,
-    /// Of each session a prefix of what it wrote: all of its own, and up to what was read.
+    /// A prefix of each session's writes. This includes all of the reader's own writes, and other
+    /// sessions' writes up to those that it has read.
     Prefixes,
-    /// Nothing that matters to registers.
+    /// None of the visible updates matter for registers.
     Nothing,
 }
 
-/// One guarantee, at one place of a history.
+/// The state of one online checker at one position in a history.
 #[derive(Clone, Debug)]
 struct Live {
     name: &'static str,
     check: Check,
     rule: Rule,
-    /// Why nothing can be said until the end.
+    /// The reason, if any, why no verdict can be given until the end of the run.
     unclear: Option<String>,
     has_circle: bool,
-    /// Reads of values from nowhere.
+    /// The reads that returned a value that was never written.
     from_nowhere: Vec<OperationId>,
-    /// Whether a read returned what was refused.
+    /// Whether a read returned the value of a rejected write.
     from_refused: bool,
     keys: Pages<Key>,
-    /// How many keys were found empty, with no delete, by a read that had to see something.
+    /// The number of keys that have no deletes but were found empty by a read that had to see an
+    /// update.
     missed: u32,
-    /// How many keys with deletes were found empty.
+    /// The number of keys that have deletes and were found empty.
     ambiguous: u32,
     sessions: Pages<Session>,
     seen: PerSession<Seen>,
-    /// Of operations, by their numbers; those that are no updates have none.
+    /// The state of each update, indexed by operation number. Entries for other operations are
+    /// unused.
     updates: Pages<Update>,
     order: Order,
-    /// Whether it has fallen, as far as was told.
+    /// Whether a violation is currently reported.
     is_told: bool,
     has_withdrawn: bool,
     withdrawn: u32,
@@ -115,48 +124,52 @@ struct Live {
 
 #[derive(Clone, Copy, Debug, Default)]
 struct Key {
-    /// Deletes that have not failed.
+    /// The number of deletes that have not failed.
     deletes: u32,
     /// Whether a read found nothing.
     is_absent: bool,
-    /// Whether one that did had to see something.
+    /// Whether a read found nothing although it had to see an update.
     is_missed: bool,
 }
 
 #[derive(Clone, Debug)]
 struct Session {
     is_busy: bool,
-    /// The last update that was acknowledged, and how many there were.
+    /// The session's last acknowledged update. The number of acknowledged updates is stored
+    /// alongside it.
     last: Node,
     acknowledged: u32,
-    /// With prefixes: how many of the updates of each session are visible.
+    /// The number of visible updates from each session. This is used only with the prefix rule.
     clock: std::sync::Arc<Vec<u32>>,
 }
 
-/// An update as a node.
+/// An update and its node in the order.
 #[derive(Clone, Copy, Debug)]
 struct Update {
     node: Node,
-    /// How many updates of its session, and the last of them, were acknowledged before it.
+    /// The number of updates in the same session that were acknowledged before this one. `last` is
+    /// the latest of them.
     before: u32,
     last: Node,
-    /// Its number among them, from 1; 0 while it is not acknowledged.
+    /// The update's position among its session's acknowledged updates, starting at 1, or 0 while it
+    /// is unacknowledged.
     number: u32,
-    /// Its session's update of the key before it.
+    /// The same session's previous update to the key.
     earlier: Option<OperationId>,
-    /// A node that stands for all of its session's updates of the key before it.
+    /// A node that stands for all of the same session's earlier updates to the key.
     knot: Node,
 }
 
-/// What a session did with a key.
+/// A session's reads and updates of one key.
 #[derive(Clone, Debug)]
 struct Seen {
-    /// Its last own update of it that was acknowledged, and a node that stands for all of them.
+    /// The session's last acknowledged update to the key. `knot` is a node that stands for all such
+    /// updates.
     own: Option<OperationId>,
     knot: Node,
-    /// What its last read of it returned.
+    /// The update that the session's last read of the key returned.
     read: Option<OperationId>,
-    /// What it read before that was acknowledged.
+    /// The updates that the session read before they were acknowledged.
     early: Vec<OperationId>,
 }
 
@@ -225,7 +238,7 @@ impl OnlineChecker for Live {
 }
 
 impl Live {
-    /// Budgets are those of the judge of the whole.
+    /// Creates an online checker. Budgets apply only to the whole-history checker.
     fn on(
         terms: &Terms,
         name: &'static str,
@@ -264,7 +277,7 @@ impl Live {
         self.unclear = Some(reason.into());
     }
 
-    /// What the judge of the whole says of the history up to a place.
+    /// Runs the whole-history checker on the history up to `place`, and returns its witness.
     fn proof(&self, history: &History, place: Place) -> Option<Witness> {
         let mut until = history.clone();
         until.cut(place.0 as usize + 1);
@@ -292,7 +305,7 @@ impl Live {
     fn on_invoke(&mut self, history: &History, operation: &Operation) {
         let has_circle = self.has_circle;
         let session = self.session(operation.session);
-        // A circle stays, whatever becomes of the session.
+        // A cycle is permanent, so there is no need to give up once one has been found.
         if session.is_busy && !has_circle {
             self.give_up(format!("{} does several things at once", user(operation)));
             return;
@@ -306,7 +319,8 @@ impl Live {
                     history.key_id(*read) == history.key_id(operation.id)
                         && history.operation(*read).returned() == Some(value)
                 };
-                // Of a whole history that has gone on nobody knows here which of its repeated values came first.
+                // The history may already extend beyond this event, so give up only once the
+                // repeated write has been reached.
                 let repeated_write = history.first_repeated_write();
                 if let Some(write) = repeated_write.filter(|&write| write <= operation.id) {
                     self.give_up(repeated(history, write));
@@ -364,7 +378,7 @@ impl Live {
         }
     }
 
-    /// An update that counts becomes a node: it was acknowledged, or read.
+    /// Creates the node for an update, once it has been acknowledged or read.
     fn make_node(&mut self, id: OperationId) -> Node {
         let Update { node, last, .. } = *self.update(id);
         if node != NONE {
@@ -401,7 +415,7 @@ impl Live {
         }
     }
 
-    /// Whether anything of a key is visible to a read.
+    /// Returns whether any update to a key is visible to the session's next read.
     fn sees_something(&mut self, session: SessionId, key: KeyId) -> bool {
         match self.rule {
             Rule::Own => self
@@ -417,7 +431,7 @@ impl Live {
         }
     }
 
-    /// What a read that returned `found` forces.
+    /// Adds the edges forced by a read that returned `found`.
     fn force(&mut self, session: SessionId, key: KeyId, found: &Operation) {
         let node = self.update(found.id).node;
         match self.rule {
@@ -441,7 +455,7 @@ impl Live {
         }
     }
 
-    /// All of a session's updates of a key come before the one that was found, or are that one.
+    /// Orders all of a session's updates to a key, other than `found` itself, before `found`.
     fn force_own(&mut self, session: SessionId, key: KeyId, found: &Operation) {
         let Some(Seen { own, knot, .. }) = self.seen.get(session, key).cloned() else {
             return;
@@ -453,7 +467,8 @@ impl Live {
             }
             return;
         }
-        // Its own: what comes before it, then what comes after it.
+        // The read found the session's own update. Handle the earlier updates first, and then the
+        // later ones.
         let before = self.update(found.id).knot;
         if before != NONE {
             self.edge(before, node);
@@ -470,7 +485,7 @@ impl Live {
         }
     }
 
-    /// With what was found everything is visible that its session wrote before.
+    /// Makes `found` visible to the session, along with all earlier writes from the same writer.
     fn take_into_view(&mut self, session: SessionId, key: KeyId, found: &Operation) {
         let Update { before, number, .. } = *self.update(found.id);
         let of = found.session.0 as usize;
@@ -487,7 +502,8 @@ impl Live {
         }
     }
 
-    /// The last update of a key that is visible of each session, and those that were read before they were acknowledged.
+    /// Returns each session's last visible update to a key, together with the updates that were
+    /// read before they were acknowledged.
     fn visible(&mut self, session: SessionId, key: KeyId) -> Vec<Node> {
         let clock = std::sync::Arc::clone(&self.session(session).clock);
         let mut visible: Vec<Node> = Vec::new();
@@ -537,7 +553,7 @@ impl Live {
         }
     }
 
-    /// Changes what is known of a key.
+    /// Updates the state of a key, keeping the counts of missed and ambiguous keys consistent.
     fn on_key(&mut self, key: KeyId, change: impl FnOnce(&mut Key)) {
         let index = key.0 as usize;
         self.keys.grow_to(index + 1, &Key::default());

@@ -1,10 +1,12 @@
-//! **Session guarantees by visibility**, and PRAM.
+//! **Session guarantees defined by visibility**, and PRAM.
 //!
-//! *Viotti and Vukolić, Consistency in Non-Transactional Distributed Storage Systems, ACM Computing Surveys 49(1), 2016,
-//! section 3.* A history is explained by two relations that nobody sees: `vis`, which updates are visible to which
-//! operations, and `ar`, one total order for the whole history that arbitrates between updates. A read returns the
-//! arbitrated last of the updates of its key that are visible to it, or what was there at first when none is (a read of
-//! an appended list: all of them, in their order). With `so` for the order of each session, `rd` and `wr` for reads and updates:
+//! *Viotti and Vukolić, Consistency in Non-Transactional Distributed Storage Systems, ACM Computing
+//! Surveys 49(1), 2016, section 3.* A history is explained by two hidden relations. `vis`
+//! determines which updates are visible to which operations, and `ar` is a single total order that
+//! arbitrates between all updates. A read returns the visible update to its key that is last in
+//! `ar`, or the initial value if none is visible. A read of an appended list returns all visible
+//! updates, in order. In the following formulas, `so` is session order, `rd` stands for reads and
+//! `wr` for updates:
 //!
 //! | guarantee | formula |
 //! |---|---|
@@ -14,44 +16,53 @@
 //! | `writes-follow-reads` | `vis ; so\|rd→wr ⊆ ar` |
 //! | `pram` | `so ⊆ vis`, `so\|wr→wr ; vis ⊆ vis`, and with them the first three under one `vis` and one `ar` |
 //!
-//! A guarantee *holds* when some `vis` and `ar` satisfy it and explain every read. Values are unique, so a read shows one
-//! update that was visible, and for every other one of its key that the formula makes visible to it, it *forces*
-//! that the other one was arbitrated earlier:
+//! A guarantee *holds* if some `vis` and `ar` satisfy its formula and explain every read. Values
+//! are unique, so a read identifies one visible update. If the formula makes any other update to
+//! that key visible to the read, that other update is *forced* to be arbitrated earlier:
 //!
 //! ```text
 //!   s0   write x = 1 ──so──► read x = 2     its own write was visible, and lost:    1 ──ar──► 2
-//!   s1   write x = 2 ──so──► read x = 1     and here the other one:                 2 ──ar──► 1     a circle: no ar
+//!   s1   write x = 2 ──so──► read x = 1     the same for the other session:         2 ──ar──► 1     a cycle: no ar
 //! ```
 //!
-//! Nothing else is forced: the least `vis` that satisfies the formula forces least, and every order that extends the
-//! forced edges will do as `ar`. So the judges are exact. They collect forced edges, and look for a circle (Kahn; linear
-//! in edges). A read that returned the initial value though the formula makes an update visible to it needs no circle.
+//! Nothing else is forced. The smallest `vis` that satisfies the formula forces the fewest edges,
+//! and any order that extends the forced edges is a valid `ar`. The checkers are therefore exact.
+//! They collect the forced edges and look for a cycle with Kahn's algorithm, in time linear in the
+//! number of edges. A read that returned the initial value although the formula makes an update
+//! visible to it is a violation even without a cycle.
 //!
-//! # What each of them can see
+//! # What each guarantee detects
 //!
-//! Formulas that stand alone say less than their names suggest, and the judges say no more than the formulas:
+//! Taken individually, the formulas are weaker than their names suggest, and the checkers check no
+//! more than the formulas:
 //!
-//! - `monotonic-reads` does not mind that a reader sees a session's second write of a register and then its first:
-//!   perhaps they were arbitrated so. `monotonic-writes` does not mind either: perhaps the reader merely forgot. Only
-//!   together are they broken, and `pram` (or `cc`) says so.
-//! - A read of a register shows one update and hides the order of all others. So no history of registers can contradict
-//!   `monotonic-writes`, and only a circle of causes contradicts `writes-follow-reads`. Reads of appended lists
-//!   show the order itself, and these two have their teeth there.
-//! - None of them knows real time. Where the order of versions is known from it, the stricter variants named
-//!   `…-in-real-time` apply.
+//! - `monotonic-reads` allows a reader to see a session's second write to a register and then its
+//!   first, because they may have been arbitrated in that order. `monotonic-writes` also allows
+//!   this, because the reader may simply have forgotten the second write. Only the combination is
+//!   violated, which `pram` and `cc` detect.
+//! - A read of a register shows one update and hides the order of all the others. No history of
+//!   registers can therefore violate `monotonic-writes`, and only a causal cycle violates
+//!   `writes-follow-reads`. Reads of appended lists reveal the order itself, so these two checkers
+//!   are most useful with lists.
+//! - None of these guarantees uses real time. If real time determines the order of versions, the
+//!   stricter variants named `…-in-real-time` apply.
 //!
-//! Two definitions of PRAM are in use, and neither implies the other. This `pram` has one arbitration for everybody, as
-//! all of Viotti and Vukolić's predicates; `so ⊆ vis` alone would not imply monotonic reads, as the paper means it to, since it lets a
-//! reader forget, so the formula is read with what the text says of it: everybody sees the writes of a session in their
-//! order, without gaps. Lipton and Sandberg's, `pram-per-process`, lets every session have an order of its own.
+//! Two definitions of PRAM are in use, and neither implies the other. `pram` has a single
+//! arbitration order for all sessions, like all of Viotti and Vukolić's predicates. The formula
+//! `so ⊆ vis` alone lets a reader forget, so it would not imply monotonic reads, as the paper
+//! intends. It is therefore combined with the paper's prose, which requires every session to see
+//! each session's writes in order and without gaps. Lipton and Sandberg's definition,
+//! `pram-per-process`, lets each session have its own order.
 //!
-//! While a run goes on, [`live`] says at which event they fall.
+//! During a run, [`live`] finds the event at which each guarantee is violated.
 //!
 //! # Cost
 //!
-//! Time and memory O(n) for the session guarantees (prefixes are chained by *knots*, nodes that stand for all that comes
-//! before them, in place of an edge from each), O(n · chains) for `pram`, whose clocks are counted against the budget.
-//! Deletes, repeated values and unknown outcomes are read as [`acts`](super::acts) says.
+//! Checking the session guarantees takes O(n) time and memory. To achieve this, prefixes are
+//! chained through auxiliary nodes (*knots*). Each such node stands for all earlier updates, so
+//! that they do not each need an edge. `pram` takes O(n · chains), and its clocks count against the
+//! budget. [`acts`](super::acts) describes how deletes, repeated values and unknown outcomes are
+//! interpreted.
 
 mod forced;
 pub(super) mod live;
@@ -64,7 +75,7 @@ pub(super) mod writes_follow_reads;
 
 use super::acts::{Act, ActId, Acts, Source};
 
-/// A read's source, and the others of its kind.
+/// Returns the source of a read, or `None` for a write.
 fn source(act: &Act) -> Option<Source> {
     match act.role {
         super::acts::Role::Read(source) => Some(source),
@@ -72,7 +83,8 @@ fn source(act: &Act) -> Option<Source> {
     }
 }
 
-/// The updates that a read shows: one, or a list.
+/// Returns the updates that a read returned, which are either a single write or the elements of a
+/// list.
 fn shown(acts: &Acts, act: ActId) -> &[ActId] {
     match &acts.all[act].role {
         super::acts::Role::Read(Source::Write(write)) => std::slice::from_ref(write),

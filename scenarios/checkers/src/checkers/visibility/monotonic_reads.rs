@@ -1,5 +1,6 @@
-//! **Monotonic reads**: `vis ; so|rd→rd ⊆ vis`. What was visible to a session's read stays visible to its later ones, so
-//! that what it has read of a key was arbitrated before what it reads now. See the [folder](super).
+//! **Monotonic reads**: `vis ; so|rd→rd ⊆ vis`. An update that was visible to a read stays visible
+//! to the session's later reads. The updates that a session has read from a key are therefore
+//! arbitrated before the one that it reads next. See the [parent module](super).
 
 use std::collections::BTreeMap;
 
@@ -13,16 +14,17 @@ use super::{shown, source};
 /// See the [module](self).
 ///
 /// # Errors
-/// Never, as it is: what it does not know it leaves undecided.
+/// Currently never returns an error. Unsupported input gives an undecided result.
 pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     settle(question, Objects::RegistersAndLists, judge)
 }
 
-/// What a chain has read of a key: the updates, and how many there were after which act.
+/// The updates to one key that a chain has read, and the number of such updates after each
+/// operation.
 struct Seen {
     prefix: Prefix,
     after: Vec<(u32, usize)>,
-    /// The last list, of which the beginning need not be noted again.
+    /// The last list that was read, whose elements need not be recorded again.
     list: Vec<ActId>,
 }
 

@@ -1,5 +1,6 @@
-//! **Monotonic writes**: `so|wr→wr ⊆ ar`. Updates are arbitrated in the order in which their session issued them. Reads
-//! of registers can't contradict that by themselves, reads of appended lists can. See the [folder](super).
+//! **Monotonic writes**: `so|wr→wr ⊆ ar`. Updates are arbitrated in the order in which their
+//! session issued them. Reads of registers alone cannot violate this, but reads of appended lists
+//! can. See the [parent module](super).
 
 use crate::checkers::acts::{ActId, Acts, Judged, Objects, Why, settle};
 use crate::checkers::{Question, Ruling, Unsupported};
@@ -10,14 +11,14 @@ use super::forced::Forced;
 /// See the [module](self).
 ///
 /// # Errors
-/// Never, as it is: what it does not know it leaves undecided.
+/// Currently never returns an error. Unsupported input gives an undecided result.
 pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     settle(question, Objects::RegistersAndLists, judge)
 }
 
 fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
     let mut forced = Forced::new(history, acts, "monotonic-writes");
-    // The updates of each chain, in its order.
+    // Collect the updates of each chain, in order.
     let mut written: Vec<Vec<ActId>> = vec![Vec::new(); acts.chain_count];
     for (id, act) in acts.all.iter().enumerate() {
         if act.is_read() {

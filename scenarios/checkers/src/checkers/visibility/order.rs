@@ -1,8 +1,11 @@
-//! An order that is kept while edges come: whether they run in a circle is known with the edge that closes it.
+//! A topological order that is maintained incrementally, so that a cycle is detected at the edge
+//! that closes it.
 //!
-//! *Pearce and Kelly, A Dynamic Topological Sort Algorithm for Directed Acyclic Graphs, ACM JEA 11, 2007.* Every node has a
-//! place, and edges lead from lower places to higher ones. An edge that fits costs one look. One that does not is
-//! searched from both of its ends between their places; if they do not meet, what was found changes places:
+//! *Pearce and Kelly, A Dynamic Topological Sort Algorithm for Directed Acyclic Graphs, ACM JEA 11,
+//! 2007.* Every node has a position, and edges lead from lower positions to higher ones. An edge
+//! that agrees with the order costs one comparison. Any other edge triggers a search from both of
+//! its endpoints, limited to the positions between them. If the searches do not meet, the two sets
+//! of nodes that they found swap positions:
 //!
 //! ```text
 //!   place   1   2   3   4   5              edge d → b:  forwards from b: b, c     backwards from d: d
@@ -10,31 +13,33 @@
 //!           a   d   b → c   e
 //! ```
 //!
-//! Nodes and edges lie in pages that clones share.
+//! Nodes and edges are stored in pages that clones share.
 
 use std::collections::BTreeSet;
 
 use crate::history::pages::Pages;
 
-/// A node, by number.
+/// The number of a node.
 pub(super) type Node = u32;
 
 const NONE: u32 = u32::MAX;
 
-/// An edge that fits nowhere cheaply is looked into no further than this.
+/// The limit on the size of the search that is triggered when a new edge contradicts the current
+/// order.
 const LOOKED_AT_MAX: usize = 20_000;
 
-/// Like edges are looked for among so many of a node's latest, so that the same one is seldom kept twice.
+/// The number of a node's most recent edges that are checked for a duplicate, so that an edge is
+/// rarely stored twice.
 const ALIKE_MAX: usize = 24;
 
-/// An order of nodes.
+/// A topological order of nodes.
 #[derive(Clone, Debug, Default)]
 pub(super) struct Order {
     nodes: Pages<Knot>,
     edges: Pages<Edge>,
 }
 
-/// Where a node stands, and its latest edges.
+/// A node's position, and its most recent outgoing and incoming edges.
 #[derive(Clone, Copy, Debug)]
 struct Knot {
     place: u32,
@@ -46,18 +51,18 @@ struct Knot {
 struct Edge {
     from: Node,
     to: Node,
-    /// The edge before it that leaves the same node.
+    /// The previous edge that leaves the same node.
     next_out: u32,
-    /// The edge before it that enters the same node.
+    /// The previous edge that enters the same node.
     next_into: u32,
 }
 
-/// Why an edge was not added.
+/// The reason why an edge was not added.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Refused {
-    /// It closes a circle.
+    /// The edge would close a cycle.
     Circle,
-    /// To tell would cost too much.
+    /// Checking the edge would be too expensive.
     TooFar,
 }
 
@@ -68,7 +73,7 @@ enum Way {
 }
 
 impl Order {
-    /// A new node, behind all others.
+    /// Adds a node after all the others.
     pub(super) fn node(&mut self) -> Node {
         let node = self.nodes.len() as u32;
         self.nodes.push(Knot {
@@ -79,7 +84,7 @@ impl Order {
         node
     }
 
-    /// One node comes before another.
+    /// Adds an edge that orders `from` before `to`.
     pub(super) fn add(&mut self, from: Node, to: Node) -> Result<(), Refused> {
         if from == to {
             return Err(Refused::Circle);
@@ -140,7 +145,7 @@ impl Order {
         });
     }
 
-    /// What can be reached from a node between two places, itself included.
+    /// Returns the nodes reachable from `node`, including itself, whose positions are in `within`.
     fn reach(
         &self,
         node: Node,
@@ -175,7 +180,8 @@ impl Order {
         Ok(found)
     }
 
-    /// Puts some nodes before others, each in the order in which they stand, on the places that they have.
+    /// Moves the nodes in `before` ahead of those in `after`. It reuses the positions that they
+    /// already occupy, and preserves the order within each set.
     fn exchange(&mut self, before: &BTreeSet<Node>, after: &BTreeSet<Node>) {
         let in_order = |nodes: &BTreeSet<Node>| {
             let mut nodes: Vec<Node> = nodes.iter().copied().collect();

@@ -1,10 +1,13 @@
-//! **PRAM**, with one arbitration: everybody sees the writes of each session in their order and without gaps, keeps what
-//! they have seen, and sees their own; and updates are arbitrated in the order of their sessions. See the [folder](super).
+//! **PRAM** with a single arbitration order. Every session sees each session's writes in order and
+//! without gaps, continues to see what it has seen, and sees its own writes. Updates are arbitrated
+//! in session order. See the [parent module](super).
 //!
-//! The least visibility that satisfies this is a prefix of each chain, so a clock for each read holds it: what its
-//! session's earlier acts had, its session's own acts, and what the update that it returned has before it in its session.
-//! Of each chain it forces that the last visible update of the key was arbitrated before the one that was returned; those before
-//! that one in the chain precede it by session order. `vis` holds `so` and what reads return, and is acyclic, so a circle of those two breaks it as well.
+//! The smallest visibility that satisfies this is a prefix of each chain, so it can be stored as
+//! one clock per read. The clock covers everything visible to the session's earlier operations, the
+//! session's own operations, and the session predecessors of the update that the read returned. For
+//! each chain, the clock forces the key's last visible update to be arbitrated before the returned
+//! one. The chain's earlier updates precede that update by session order. `vis` includes `so` and
+//! the reads-from relation, and must be acyclic, so a cycle in those two is also a violation.
 
 use crate::checkers::acts::{ActId, Acts, Clocks, Graph, Judged, Objects, Source, Why, settle};
 use crate::checkers::causal::order::tell_cycle;
@@ -19,7 +22,7 @@ const GUARANTEE: &str = "pram";
 /// See the [module](self).
 ///
 /// # Errors
-/// Never, as it is: what it does not know it leaves undecided.
+/// Currently never returns an error. Unsupported input gives an undecided result.
 pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let bytes = question.setting.budget.bytes;
     settle(question, Objects::RegistersAndLists, |history, acts, _| {
@@ -61,7 +64,7 @@ fn judge(history: &History, acts: &Acts, bytes: u64) -> Judged {
     (Ok(found), states + edges)
 }
 
-/// What a read forces.
+/// Adds the edges that a read forces.
 fn look_at(acts: &Acts, read: ActId, clock: &[u32], forced: &mut Forced<'_>) {
     let act = &acts.all[read];
     if !act.is_read() {

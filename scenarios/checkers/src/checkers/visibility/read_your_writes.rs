@@ -1,5 +1,6 @@
-//! **Read your writes**: `so|wr→rd ⊆ vis`. To each read its session's acknowledged updates of its key are visible, so
-//! that each of them was arbitrated before the one that it returned. See the [folder](super).
+//! **Read your writes**: `so|wr→rd ⊆ vis`. A session's acknowledged updates to a key are visible to
+//! its later reads of that key. Each of them is therefore arbitrated before the update that the
+//! read returned. See the [parent module](super).
 
 use std::collections::BTreeMap;
 
@@ -12,14 +13,14 @@ use super::forced::{Forced, Of, Prefix};
 /// See the [module](self).
 ///
 /// # Errors
-/// Never, as it is: what it does not know it leaves undecided.
+/// Currently never returns an error. Unsupported input gives an undecided result.
 pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     settle(question, Objects::RegistersAndLists, judge)
 }
 
 fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
     let mut forced = Forced::new(history, acts, "read-your-writes");
-    // For each chain and key the updates, with their numbers in the chain.
+    // Collect the updates for each chain and key, with their positions in the chain.
     let mut written: BTreeMap<(usize, KeyId), (Prefix, Vec<u32>)> = BTreeMap::new();
     for (id, act) in acts.all.iter().enumerate() {
         if !act.is_read() {

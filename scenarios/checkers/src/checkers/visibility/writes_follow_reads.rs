@@ -1,5 +1,5 @@
-//! **Writes follow reads**: `vis ; so|rd→wr ⊆ ar`. What was visible to a session's read is arbitrated before what the
-//! session writes later. See the [folder](super).
+//! **Writes follow reads**: `vis ; so|rd→wr ⊆ ar`. An update that was visible to a read is
+//! arbitrated before the session's later writes. See the [parent module](super).
 
 use crate::checkers::acts::{Acts, Judged, Objects, Why, settle};
 use crate::checkers::{Question, Ruling, Unsupported};
@@ -11,14 +11,15 @@ use super::shown;
 /// See the [module](self).
 ///
 /// # Errors
-/// Never, as it is: what it does not know it leaves undecided.
+/// Currently never returns an error. Unsupported input gives an undecided result.
 pub(crate) fn check(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     settle(question, Objects::RegistersAndLists, judge)
 }
 
 fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
     let mut forced = Forced::new(history, acts, "writes-follow-reads");
-    // What each chain has read, of any key, and how much of it after which act.
+    // Track the updates to any key that each chain has read, and the number of such updates after
+    // each operation.
     let empty = || (Prefix::new(Of::Read), Vec::new());
     let mut read: Vec<(Prefix, Vec<(u32, usize)>)> = Vec::new();
     read.resize_with(acts.chain_count, empty);
@@ -26,7 +27,7 @@ fn judge(history: &History, acts: &Acts, _: u64) -> Judged {
         if act.is_read() {
             forced.list(id);
             let (prefix, after) = &mut read[act.chain];
-            // Of a list the last element stands for all: the others come before it.
+            // A list's last element stands for all its elements, because the others precede it.
             if let Some(&update) = shown(acts, id).last() {
                 prefix.push(update, id);
             }

@@ -1,9 +1,12 @@
-//! What the culprit could have returned instead: guesses, each of them tried.
+//! A search for the results that the offending operation could legally have returned. The search
+//! guesses candidates and checks each one.
 //!
-//! A guess is made by what the model is. A register holds what one of the updates left that no other has surely
-//! replaced, or what it held at first; a text, a list, a set or a number is what becomes of the updates in the order of
-//! their ends. A guess counts only if the judge can explain everything that ended until then with it in place of what was
-//! returned. So what is named was surely legal, and what could not be guessed or tried is not named.
+//! The guesses depend on the model. A register holds its initial value, or the value of an update
+//! that no other update has definitely replaced. A text, list, set or number holds the result of
+//! applying the updates in order of completion. A guess is accepted only if, with the guess in
+//! place of the actual result, the checker can explain all operations that had ended by then. Every
+//! reported result is therefore definitely legal, but results that were not guessed or could not be
+//! checked are missing.
 
 use std::collections::BTreeSet;
 
@@ -12,14 +15,16 @@ use crate::history::{Completion, Function, Operation, OperationId, Value};
 
 use super::search::{Bench, Said, sorted};
 
-/// More guesses than this are not tried …
+/// The maximum number of guesses that are tried.
 const GUESSES_MAX: usize = 12;
-/// … and fewer where each of them means so many operations.
+/// The history size, in operations, above which fewer guesses are tried, because each guess becomes
+/// expensive to check.
 const MANY: usize = 20_000;
 
 impl Bench<'_> {
-    /// What the culprit, the last of the operations `until` its end, could have returned instead, and whether there may be
-    /// more of that. The `rest` of its core is what it should have thought of.
+    /// Returns the results that the culprit could legally have returned, and whether there may be
+    /// more. `until` lists the operations up to and including the culprit. `rest` holds the other
+    /// operations in the `Core`, whose values are also tried.
     pub(super) fn legal(
         &mut self,
         until: &[OperationId],
@@ -51,12 +56,12 @@ impl Bench<'_> {
                 Said::Undecided => more = true,
             }
         }
-        // They were tried from the latest to the earliest.
+        // The guesses were tried from latest to earliest.
         legal.reverse();
         (legal, more)
     }
 
-    /// What it may have returned, each once; the likeliest first.
+    /// Returns the distinct candidate results for the culprit, most likely first.
     fn guesses(&self, until: &[OperationId], culprit: OperationId) -> Vec<Option<Value>> {
         let setting = self.question.setting;
         let operation = self.question.history.operation(culprit);
@@ -76,13 +81,14 @@ impl Bench<'_> {
         guesses
     }
 
-    /// The other updates of the culprit's key that began before it ended, in order of invocation.
+    /// Returns the other updates of the culprit's key that began before it ended, in order of
+    /// invocation.
     fn earlier_updates(&self, until: &[OperationId], culprit: OperationId) -> Vec<&Operation> {
         let history = self.question.history;
         let key = history.key_id(culprit);
         let end = history.completed(culprit);
         let speaking: BTreeSet<OperationId> = until.iter().copied().collect();
-        // Those that are open have said nothing, and may count.
+        // Updates that are still open have no result yet, but may have taken effect.
         let mut ids: Vec<OperationId> = self.updates.of_key(key).collect();
         ids.retain(|&id| {
             id != culprit && (speaking.contains(&id) || Some(history.invoked(id)) < end)
@@ -91,7 +97,8 @@ impl Bench<'_> {
         ids.into_iter().map(|id| history.operation(id)).collect()
     }
 
-    /// What operations of the culprit's register wrote and saw.
+    /// Returns the values that the operations in `rest` wrote to or read from the culprit's
+    /// register.
     fn told_of(&self, rest: &[OperationId], culprit: OperationId) -> Vec<Option<Value>> {
         let history = self.question.history;
         let is_register = matches!(
@@ -121,7 +128,7 @@ impl Bench<'_> {
             let place = history.completed(operation.id);
             place.filter(|_| operation.is_ok())
         };
-        // What had ended before this one began is gone.
+        // Updates that ended before this update began have been overwritten.
         let floor = updates
             .iter()
             .filter(|update| ended(update).is_some_and(|end| end < began))
@@ -150,8 +157,9 @@ impl Bench<'_> {
         waiting.chain([None]).collect()
     }
 
-    /// What the updates make of the initial value in the order of their ends: those that had ended before the culprit
-    /// began, then with one more of the others at a time.
+    /// Returns the values produced by applying the updates to the initial value in order of
+    /// completion. The first value reflects the updates that ended before the culprit began, and
+    /// each subsequent value reflects one more update.
     fn become_of(&self, until: &[OperationId], culprit: OperationId) -> Vec<Option<Value>> {
         let history = self.question.history;
         let setting = self.question.setting;
@@ -181,7 +189,8 @@ impl Bench<'_> {
     }
 }
 
-/// What becomes of a value; `like` shows what values look like.
+/// Returns the result of applying `function` to `value`. `like` is a sample that shows the shape of
+/// the values.
 fn after(
     value: Option<Value>,
     function: &Function,

@@ -1,21 +1,23 @@
-//! A witness as lines of the file that its history stands in.
+//! The mapping of a witness to lines in the file that contains its history.
 
 use serde::Serialize;
 
 use crate::checkers::Witness;
 use crate::history::History;
 
-/// The lines of a witness, from 1.
+/// The line numbers of a witness, starting at 1.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct WitnessLines {
-    /// Where its operations begin and end, in order.
+    /// The lines on which the witness's operations begin and end, in order.
     pub witness: Vec<u64>,
-    /// Where it became impossible: the end of the culprit, or where that is open its beginning.
+    /// The line on which the history became impossible. This is the end of the culprit, or its
+    /// start if it is still open.
     pub culprit: Option<u64>,
 }
 
 impl WitnessLines {
-    /// The lines of `witness`; `lines` holds the line of each place of the history. Places beyond it have none.
+    /// Returns the line numbers of `witness`. `lines` holds the line number of each position in the
+    /// history. Positions beyond the end of `lines` have no line number.
     pub fn new(history: &History, witness: &Witness, lines: &[u64]) -> Self {
         let line = |place: crate::history::Place| lines.get(place.0 as usize).copied();
         let operations = witness.operations.iter();

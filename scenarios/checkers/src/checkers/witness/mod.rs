@@ -1,7 +1,8 @@
-//! Witnesses: from a history that violates a guarantee to the few operations that prove it, and why they do.
+//! Witnesses, which reduce a history that violates a guarantee to the few operations that prove the
+//! violation, and explain how those operations prove it.
 //!
-//! A judge that says "not linearizable" of 100,000 operations has helped nobody. What helps is the place where it became
-//! impossible, and as little as possible around it:
+//! A bare verdict of "not linearizable" for 100,000 operations is of little use. A useful report
+//! shows the point at which the history became impossible, with as little context as is needed:
 //!
 //! ```text
 //!   line 3   process 0 writes x = 1; acknowledged at line 4          a witness: operations of the history ...
@@ -13,39 +14,47 @@
 //!
 //! # What a witness proves
 //!
-//! One can't just leave operations out: a history without the write of a value that somebody reads violates nearly
-//! everything, and proves nothing. So what is left out of a witness is not denied. **A witness violates its guarantee
-//! however the operations that it omits are put back.** An omitted update may have taken effect at any time from its
-//! invocation on, or never, and in a session of its own; what it returned counts for nothing; an omitted read is simply not
-//! there ([`project`]). Whatever really became of the omitted operations is one of these possibilities, so that the
-//! whole history is violated too. (Operations that failed never happened, and are in no core. A witness adds a failed
-//! update if the culprit saw its value.)
+//! Operations cannot simply be deleted. A history that lacks the write of a value that was read
+//! violates nearly every guarantee, and proves nothing. A witness therefore makes no claim about
+//! the operations that it omits. **A witness violates its guarantee no matter how the omitted
+//! operations are restored.** An omitted update may have taken effect at any time after its
+//! invocation, in a session of its own, or not at all, and its result is ignored. An omitted read
+//! is simply absent ([`project`]). What really happened to the omitted operations is one of these
+//! possibilities, so the whole history violates the guarantee too. (Failed operations never
+//! happened, and are never in a core. A witness adds a failed update if the culprit saw its value.)
 //!
-//! Put so, violation is *monotone*: of what explains many operations, a part explains fewer of them. Three things follow.
+//! Under this definition, violation is *monotone*: an order that explains a set of operations also
+//! explains any subset. This has three consequences.
 //!
-//! 1. **The culprit** is well defined: the operations that have ended by some place violate the guarantee however
-//!    everything else is put back, and those that ended before it do not. The culprit is the one that ends there: until
-//!    then the store could still have been right. It is in every witness among what ended until then, and it is found
-//!    by bisection, or with two looks where the judge has named it.
-//! 2. **Windows work.** The last 2, 4, 8, … operations that ended before the culprit, with the updates whose values they
-//!    saw, are looked at until they violate the guarantee ([`search`]): in a history of 100,000 operations no more is
-//!    looked at than the story is long, once the culprit is known.
-//! 3. **Nothing is left to drop.** Delta debugging (`search::ddmin`, the same that shrinks scenarios) takes away pieces
-//!    of the window until no single operation can go; by monotony no several can go either.
+//! 1. **The culprit is well defined.** There is a first position at which the completed operations
+//!    violate the guarantee however everything else is restored. The culprit is the operation that
+//!    ends there. Until then, the store could still have been correct. Every witness drawn from the
+//!    operations completed by then includes the culprit. It is found by bisection, or with two
+//!    checks if the checker has already named it.
+//! 2. **Windows are enough.** The last 2, 4, 8, … operations that ended before the culprit are
+//!    checked, along with the updates whose values they saw, until they violate the guarantee
+//!    ([`search`]). Once the culprit is known, the work depends on the length of the story rather
+//!    than of the history, even with 100,000 operations.
+//! 3. **The result is minimal.** Delta debugging (`search::ddmin`, which also shrinks scenarios)
+//!    removes parts of the window until no single operation can be removed. By monotonicity, no
+//!    group of operations can be removed either.
 //!
-//! All of it is generic: a judge is a [`Check`], and is asked of sub-histories made up as ordinary histories. Those who ask
-//! pay with a budget of states and events; what is undecided within it counts as "does not violate", which keeps witnesses
-//! sound, and [`Core::is_minimal`] says whether anything was undecided at the end.
+//! The method is generic. It works with any [`Check`], which receives each sub-history as an
+//! ordinary history. The checks share a budget of states and events. A sub-history that is
+//! undecided within the budget counts as not violating the guarantee, which keeps witnesses sound.
+//! [`Core::is_minimal`] reports whether any of the final checks was undecided.
 //!
-//! # What would have been legal
+//! # Legal results
 //!
-//! Where the culprit returned something, other answers are tried in its place, with everything that ended before it
-//! ([`legal`]): those with which the guarantee holds are what it should have returned.
+//! If the culprit returned a result, alternative results are checked together with all operations
+//! that ended before it ([`legal`]). Those for which the guarantee holds are reported as what it
+//! should have returned.
 //!
-//! # What this does not do
+//! # Limitations
 //!
-//! A witness is minimal, not the smallest one: another one may have fewer operations. Judges that look at the final contents of
-//! replicas (convergence, durability) prove what they say with an operation or two, and are not asked here.
+//! A witness is minimal but not necessarily the smallest, so another witness may have fewer
+//! operations. Checkers that examine the replicas' final contents (convergence and durability) need
+//! only one or two operations as proof, and do not use this module.
 
 mod legal;
 mod lines;
@@ -67,43 +76,49 @@ use super::{Check, InitialState, Question, Witness, linearizable, sequential};
 use reason::Explanation;
 use search::Bench;
 
-/// The guarantees whose checkers search for an order. They know only that there is none, and have no better words for it.
+/// The guarantees whose checkers search for an order. These checkers can report only that no order
+/// exists, with no better explanation.
 const SEARCHED: [&str; 2] = [linearizable::NAME, sequential::NAME];
 
-/// The operations that prove a violation, and nothing else.
+/// A minimal set of operations that proves a violation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Core {
-    /// In order of invocation, but for the culprit, which comes last. Without any of them, the others could be right.
+    /// The operations in order of invocation, except that the offending operation comes last. If
+    /// any operation is removed, the remaining ones no longer prove a violation.
     pub operations: Vec<OperationId>,
-    /// What the culprit could have returned instead of what it did, as far as was tried; `None` is nothing. Empty where it
-    /// returned nothing that could be otherwise.
+    /// The results that were tried and that the offending operation could legally have returned.
+    /// `None` stands for an absent value. The list is empty if the operation has no result that
+    /// could have differed.
     pub legal: Vec<Option<Value>>,
-    /// Whether there may be more answers that are legal than those that were tried.
+    /// Whether there may be more legal results than those that were tried.
     pub more_legal: bool,
-    /// Whether it is certain that nothing can be left out: not so where the budget ran out.
+    /// Whether it is certain that no operation can be removed. This is false if the budget ran out.
     pub is_minimal: bool,
-    /// Events and states that were looked at.
+    /// The number of events and states that were examined.
     pub cost: u64,
 }
 
 impl Core {
-    /// The operation with which it became impossible.
+    /// Returns the operation that made the history impossible.
     ///
     /// # Panics
-    /// Never: a core has operations.
+    /// Never panics, because a core always has at least one operation.
     pub fn culprit(&self) -> OperationId {
         *self.operations.last().expect("a core has a culprit")
     }
 }
 
-/// The core of a violation that `check` has found, from the operations `hint` that it proves it with (the culprit last).
-/// `None` when `check` finds nothing wrong within the budget, or goes by the final contents of replicas.
+/// Returns a minimal set of operations that proves a violation found by `check`. `hint` lists the
+/// operations in the checker's own proof, with the culprit last. Returns `None` if `check` finds no
+/// violation within the budget, or relies on the replicas' final contents.
 pub fn minimise(question: &Question<'_>, check: Check, hint: &[OperationId]) -> Option<Core> {
     Bench::new(question, check).core(hint)
 }
 
-/// A violation that `check` has found, cut down to its core and told: what happened, a sentence for each operation, then
-/// why no order explains it. `guarantee` is its name. What can't be cut down is told as the judge has told it.
+/// Reduces a violation found by `check` to a minimal set of operations, and explains it. The
+/// explanation has one sentence per operation, followed by the reason why no order explains the
+/// operations. `guarantee` is the name of the guarantee. A violation that cannot be reduced keeps
+/// the checker's own explanation.
 pub fn explain(
     question: &Question<'_>,
     guarantee: &str,
@@ -149,7 +164,7 @@ pub fn explain(
     Witness::new(history, operations, at, explanation.summary(), story)
 }
 
-/// The judge's own story, by another clock.
+/// Returns the checker's own account of the violation, with times expressed according to `clock`.
 pub fn retell(question: &Question<'_>, found: &Witness, clock: Clock<'_>) -> Witness {
     let mut found = found.clone();
     if clock == Clock::Times {

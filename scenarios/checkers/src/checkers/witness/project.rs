@@ -1,28 +1,29 @@
-//! Sub-histories: some operations as they were, others as what may have been.
+//! Sub-histories, in which some operations are kept unchanged and others become optional.
 
 use crate::history::{
     Function, History, HistoryEvent, Invocation, Operation, OperationId, Place, ProcessId,
     SessionId,
 };
 
-/// A history made of parts of another one.
+/// A history built from parts of another history.
 #[derive(Debug)]
 pub(super) struct SubHistory {
     pub(super) history: History,
-    /// What each of its operations was in the other one.
+    /// Each operation's id in the original history.
     pub(super) origins: Vec<OperationId>,
 }
 
-/// How an operation stands in a sub-history.
+/// The role of an operation in a sub-history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 enum Part {
     Kept,
-    /// It may take effect at any time from its invocation on, or never, in a session of its own.
+    /// The operation may take effect at any time after its invocation, in a session of its own, or
+    /// not at all.
     Optional,
 }
 
-/// The operations `kept` as they were, and the updates `optional` as what may have been, in the order of `whole`. `changed` is how
-/// one of those that are kept ended instead.
+/// Builds a sub-history of `whole` with the operations in `kept` unchanged and the updates in
+/// `optional` made optional. `changed` gives a different outcome for one of the kept operations.
 pub(super) fn project(
     whole: &History,
     kept: &[OperationId],
@@ -62,7 +63,7 @@ const fn is_of_lock(function: &Function) -> bool {
     matches!(function, Function::Acquire | Function::Release)
 }
 
-/// New numbers for old ones, without gaps; some new ones stand for no old one.
+/// A mapping from old numbers to consecutive new numbers. Some new numbers have no old counterpart.
 #[derive(Debug, Default)]
 struct Numbers {
     known: std::collections::BTreeMap<u32, u32>,
@@ -99,7 +100,7 @@ impl Making<'_> {
                 self.processes.of(operation.process.0),
                 self.sessions.of(operation.session.0),
             ),
-            // Who holds a lock has to release it.
+            // A lock operation keeps its session, because only the holder can release a lock.
             Part::Optional if is_of_lock(&operation.function) => (
                 self.processes.fresh(),
                 self.sessions.of(operation.session.0),
@@ -121,7 +122,7 @@ impl Making<'_> {
     }
 
     fn complete(&mut self, id: OperationId, changed: Option<&Operation>) {
-        // Operations are begun in order, so that their numbers are sorted.
+        // Operations are invoked in order, so their original ids are sorted.
         let index = self.made.origins.binary_search(&id);
         let index = index.expect("it has begun") as u32;
         let changed = changed.filter(|operation| operation.id == id);

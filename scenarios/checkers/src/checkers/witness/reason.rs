@@ -1,8 +1,9 @@
-//! Why no order explains a core, in words.
+//! Human-readable explanations of why the operations in a `Core` have no valid order.
 //!
-//! The judge may have words of its own, which then stand: a cycle is told by those who found it. Where it has none, or
-//! none but that it searched in vain, the culprit's answer is looked at: whose value it is, and what had become of that. When none of the simple reasons is
-//! the reason, the story says what was proved and no more: that no order explains these operations.
+//! If the checker has its own explanation, such as a description of a cycle, that explanation is
+//! used. If the checker has none, or can report only that its search failed, this module examines
+//! the culprit's result to find which update wrote the value and what happened to it. If no simple
+//! reason applies, the report states only what was proved: that no order explains these operations.
 
 use std::collections::BTreeSet;
 
@@ -13,12 +14,12 @@ use crate::history::{Function, History, Operation, OperationId, Value};
 
 use super::{Core, SEARCHED};
 
-/// A core, and what is needed to put it into words.
+/// A `Core`, together with the context needed to describe it.
 pub(super) struct Explanation<'a> {
     pub(super) question: &'a Question<'a>,
     pub(super) guarantee: &'a str,
     pub(super) core: &'a Core,
-    /// The checker's own witness for the core.
+    /// The checker's own witness for the `Core`.
     pub(super) judge: Option<&'a Witness>,
     /// A failed update whose value the culprit saw.
     pub(super) failed: Option<OperationId>,
@@ -26,7 +27,8 @@ pub(super) struct Explanation<'a> {
 }
 
 impl Explanation<'_> {
-    /// One line: who did what, and what the result should have been. A checker's summary that starts with the user is kept.
+    /// Returns a one-line summary of what the culprit did and what its result should have been. A
+    /// checker's own summary is kept if it starts with the user's name.
     pub(super) fn summary(&self) -> String {
         let (culprit, format) = (self.culprit(), self.format);
         let who = user(culprit);
@@ -58,7 +60,8 @@ impl Explanation<'_> {
         }
     }
 
-    /// The lines below the operations: why they are not legal, and what would have been.
+    /// Returns the lines that follow the list of operations in a report. They explain why the
+    /// operations are not legal and what would have been legal.
     pub(super) fn reasons(&self) -> Vec<String> {
         let mut lines = origins(self.question.history, self.core, self.format);
         if !self.core.is_minimal {
@@ -89,13 +92,15 @@ impl Explanation<'_> {
         self.question.history.operation(self.core.culprit())
     }
 
-    /// The checker's own witness, if its words are the best there are. A search has none, and a sub-history lacks failed updates.
+    /// Returns the checker's own witness if it is the best available explanation. It is not used if
+    /// the checker only searches for an order. Nor is it used if a failed update is involved,
+    /// because sub-histories omit failed updates.
     fn own_witness(&self) -> Option<&Witness> {
         self.judge
             .filter(|_| !SEARCHED.contains(&self.guarantee) && self.failed.is_none())
     }
 
-    /// `The read returned 2`.
+    /// Describes the culprit's result, for example `The read returned 2`.
     fn result(&self) -> String {
         let (history, culprit) = (self.question.history, self.culprit());
         let noun = noun(culprit);
@@ -115,7 +120,8 @@ impl Explanation<'_> {
         }
     }
 
-    /// What the culprit should have done, if that is known: `returned 1 or 4`, `failed`.
+    /// Describes what the culprit should have done, if that is known, for example `returned 1 or 4`
+    /// or `failed`.
     fn expected(&self) -> Option<String> {
         if matches!(self.culprit().function, Function::CompareAndSet { .. }) {
             return Some("failed".to_owned());
@@ -138,7 +144,7 @@ impl Explanation<'_> {
         Some(format!("returned {such_as}{values}"))
     }
 
-    /// The order that the guarantee must respect.
+    /// Returns the order that the guarantee must respect.
     fn order(&self) -> Order {
         if self.guarantee == sequential::NAME {
             return Order::Session;
@@ -161,7 +167,7 @@ impl Explanation<'_> {
         }
     }
 
-    /// What became of the value that the culprit saw, where that is a simple story.
+    /// Explains what happened to the value that the culprit saw, if there is a simple explanation.
     fn reason(&self) -> Option<String> {
         let Self {
             question,
@@ -198,10 +204,11 @@ impl Explanation<'_> {
     }
 }
 
-/// More values than this are not told of.
+/// The maximum number of values whose origins are reported.
 const ORIGINS_MAX: usize = 4;
 
-/// Where the values that are seen in a core come from, when that is not in it: `(2 was written by process 1 at line 7.)`
+/// Describes the origins of values that a `Core` reads but does not write, for example
+/// `(2 was written by process 1 at line 7.)`
 fn origins(history: &History, core: &Core, format: &StoryFormat<'_>) -> Vec<String> {
     let mut seen = Vec::new();
     for &id in &core.operations {
@@ -264,7 +271,8 @@ fn ended(history: &History, id: OperationId, format: &StoryFormat<'_>) -> String
     format.name(at, place)
 }
 
-/// Who held a lock that somebody else got, or released without having it.
+/// Explains a lock violation, in which a lock was acquired while another user held it or released
+/// by a session that did not hold it.
 fn who_held(history: &History, core: &Core, format: &StoryFormat<'_>) -> Option<String> {
     let culprit = history.operation(core.culprit());
     match (&culprit.function, &core.operations[..]) {
@@ -282,7 +290,7 @@ fn who_held(history: &History, core: &Core, format: &StoryFormat<'_>) -> Option<
     }
 }
 
-/// The value that an operation says it found; `None` where it says nothing.
+/// Returns the value that an operation observed, or `None` if it made no observation.
 fn sight(operation: &Operation) -> Option<Option<&Value>> {
     match &operation.function {
         Function::Read if operation.is_ok() => Some(operation.returned()),
@@ -291,7 +299,8 @@ fn sight(operation: &Operation) -> Option<Option<&Value>> {
     }
 }
 
-/// The updates that put a value there, or a delete for nothing, without the culprit itself.
+/// Returns the updates, other than the culprit, that could have produced `value`. For an absent
+/// value, these are the deletes.
 fn sources(history: &History, culprit: &Operation, value: Option<&Value>) -> Vec<OperationId> {
     let key = history.key_id(culprit.id);
     let leaves = |operation: &&Operation| match (&operation.function, value) {
@@ -309,7 +318,7 @@ fn sources(history: &History, culprit: &Operation, value: Option<&Value>) -> Vec
         .collect()
 }
 
-/// What is known of the value that the culprit saw.
+/// The facts about the value that the culprit saw.
 struct Past<'a> {
     question: &'a Question<'a>,
     /// The order that the guarantee must respect.
@@ -328,8 +337,8 @@ impl Past<'_> {
         }
     }
 
-    /// Where nobody knows what the key held at first: another value that an operation of the core found there, and that
-    /// nobody wrote either.
+    /// Returns another value that an operation in the `Core` observed but that was never written.
+    /// If the key's initial value is unknown, the returned value must be the initial value.
     fn other_initial(&self) -> Option<Option<&Value>> {
         let history = self.question.history;
         let key = history.key_id(self.culprit.id);
@@ -343,7 +352,7 @@ impl Past<'_> {
         others.find(|value| sources(history, self.culprit, *value).is_empty())
     }
 
-    /// Nobody had written it.
+    /// Explains the violation if the value had not been written yet.
     fn not_yet(&self, format: &StoryFormat<'_>) -> Option<String> {
         if self.is_initial() {
             return None;
@@ -378,7 +387,7 @@ impl Past<'_> {
         ))
     }
 
-    /// Another update took its place before the culprit began.
+    /// Explains the violation if another update replaced the value before the culprit began.
     fn replaced(&self, format: &StoryFormat<'_>) -> Option<String> {
         let history = self.question.history;
         let others = self.others();
@@ -397,7 +406,7 @@ impl Past<'_> {
         ))
     }
 
-    /// What took its place had been seen before the culprit began.
+    /// Explains the violation if a newer value had been observed before the culprit began.
     fn passed_by(&self, format: &StoryFormat<'_>) -> Option<String> {
         let history = self.question.history;
         let seen = self.others().into_iter().find(|&id| {
@@ -418,7 +427,8 @@ impl Past<'_> {
         ))
     }
 
-    /// The only other operation is a compare-and-set that succeeded from the same value.
+    /// Explains the violation if the only other operation is a successful compare-and-set that
+    /// expected the same value.
     fn rival(&self) -> Option<String> {
         let &[other, _] = &self.core.operations[..] else {
             return None;
@@ -443,7 +453,8 @@ impl Past<'_> {
         }
     }
 
-    /// Whether one operation ended before another began, in the order that the guarantee must respect.
+    /// Returns whether one operation ended before another began, in the order that the guarantee
+    /// must respect.
     fn precedes(&self, earlier: OperationId, later: OperationId) -> bool {
         let history = self.question.history;
         let session = |id| history.operation(id).session;
@@ -453,7 +464,7 @@ impl Past<'_> {
             && (self.order == Order::RealTime || session(earlier) == session(later))
     }
 
-    /// `2 had replaced 1`.
+    /// Describes the replacement of the value, for example `2 had replaced 1`.
     fn gave_way_to(&self, new: &str, format: &StoryFormat<'_>) -> String {
         let old = format.quote_or_nothing(self.saw);
         match new {
@@ -463,7 +474,7 @@ impl Past<'_> {
         }
     }
 
-    /// The other operations of the core on this key, the latest first.
+    /// Returns the other operations on this key in the `Core`, latest first.
     fn others(&self) -> Vec<OperationId> {
         let history = self.question.history;
         let (_, others) = self.core.operations.split_last().expect("a culprit");
@@ -472,7 +483,8 @@ impl Past<'_> {
         others.filter(|&id| history.key_id(id) == key).collect()
     }
 
-    /// Whether everybody who put the value there was surely done before `update` began, or came only later.
+    /// Returns whether every write of the value either definitely finished before `update` began,
+    /// or began after the culprit ended.
     fn all_before(&self, update: OperationId) -> bool {
         let history = self.question.history;
         self.sources.iter().all(|&source| {

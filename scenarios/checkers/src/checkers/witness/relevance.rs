@@ -1,37 +1,38 @@
-//! Which omitted updates can matter at all to some operations that are kept.
+//! The selection of the omitted updates that can affect a set of kept operations.
 //!
-//! An update that may have happened, and whose trace none of the kept operations shows, helps to explain none of them:
-//! where an order has it, there is one without it. So only updates of what the kept ones saw stand in a sub-history, and
-//! those that lead to them (a compare-and-set of what it expects). Of several that do the same, as many as there are
-//! operations that could see it are enough, those first that could begin first. A search then meets some updates that
-//! may have happened, not all that ever were.
+//! If no kept operation observes the effect of an optional update, that update cannot help to
+//! explain any of them, because any valid order that includes it is also valid without it. A
+//! sub-history therefore includes only the updates whose values the kept operations saw, and the
+//! updates that those depend on (such as the write that a compare-and-set expects). Among identical
+//! updates, it is enough to include the earliest, up to the number of operations that could observe
+//! them. A search then considers only a few optional updates instead of all of them.
 //!
-//! This is an economy, and a safe one: an update that is in doubt stands in.
+//! This is only an optimisation. It is safe because an update is included whenever there is doubt.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::checkers::{Model, Order, Setting};
 use crate::history::{Function, History, KeyId, Operation, OperationId, SessionId, Value};
 
-/// The updates of a history, by what they leave behind.
+/// The updates of a history, indexed by the values that they produce.
 #[derive(Debug)]
 pub(super) struct Updates<'a> {
     history: &'a History,
     setting: &'a Setting,
-    /// For each key and value the updates that speak of it, in order of invocation.
+    /// The updates that mention each key and value, in order of invocation.
     by_value: BTreeMap<(KeyId, Option<&'a Value>), Vec<OperationId>>,
 }
 
-/// What the kept operations of a key can tell apart.
+/// The observations that the kept operations make of one key.
 #[derive(Debug, Default)]
 struct Sight<'a> {
-    /// Values that were seen; `None`: nothing.
+    /// The observed values, where `None` stands for an absent value.
     values: BTreeSet<Option<&'a Value>>,
-    /// Texts and lists of which an append may have made a part.
+    /// The observed texts and lists, to which an append may have contributed.
     wholes: Vec<&'a Value>,
-    /// Sessions that hold or release a lock.
+    /// The sessions that acquire or release a lock.
     holders: BTreeSet<SessionId>,
-    /// How many operations there are that could see something.
+    /// The number of operations that could observe an update.
     observers: usize,
 }
 
@@ -51,12 +52,12 @@ impl<'a> Updates<'a> {
         }
     }
 
-    /// The updates of a key that leave `value` behind, or speak of it, in order of invocation.
+    /// Returns the updates of `key` that produce or mention `value`, in order of invocation.
     pub(super) fn of<'s>(&'s self, key: KeyId, value: Option<&'s Value>) -> &'s [OperationId] {
         self.by_value.get(&(key, value)).map_or(&[], Vec::as_slice)
     }
 
-    /// All updates of a key, in no certain order.
+    /// Returns all updates of `key`, in no particular order.
     pub(super) fn of_key(&self, key: KeyId) -> impl Iterator<Item = OperationId> + '_ {
         let from = (key, None);
         let of_key = self.by_value.range(from..);
@@ -65,7 +66,8 @@ impl<'a> Updates<'a> {
             .flat_map(|(_, ids)| ids.iter().copied())
     }
 
-    /// The omitted updates that can matter to `kept`, which is sorted; sorted. `changed` is how one of them is instead.
+    /// Returns a sorted list of the omitted updates that can affect `kept`, which must be sorted.
+    /// `changed` gives a different outcome for one of the kept operations.
     pub(super) fn relevant(
         &self,
         kept: &[OperationId],
@@ -95,7 +97,8 @@ impl<'a> Updates<'a> {
         found
     }
 
-    /// The updates of a key that leave what is seen, as many of each kind as can be seen.
+    /// Returns the updates of `key` that produce the observed values. For each kind of update, it
+    /// returns no more than could be observed.
     fn seen<'s>(&'s self, key: KeyId, mut sight: Sight<'s>) -> Vec<OperationId> {
         let function = |id: OperationId| &self.history.operation(id).function;
         if !sight.wholes.is_empty() {
@@ -111,13 +114,15 @@ impl<'a> Updates<'a> {
                 if holder.is_some_and(|it| !sight.holders.contains(&it)) {
                     continue;
                 }
-                // What a compare-and-set expects tells it from others that leave the same.
+                // The expected value distinguishes a compare-and-set from other updates that
+                // produce the same value.
                 let expected = expectation(function(id));
                 let kind = (function(id).name(), expected, holder);
                 let count = kinds.entry(kind).or_default();
                 *count += 1;
-                // Between two kept operations each is of use once. The kept ones, of which there are no more than that,
-                // are counted here too. What counts up or down is of use more often.
+                // Between any two kept operations, at most one update of each kind is useful. The
+                // limit is doubled because the kept operations are counted here too. Additions and
+                // dequeues accumulate, so they have no limit.
                 let is_worth_one = !matches!(function(id), Function::Add(_) | Function::Dequeue);
                 if is_worth_one && *count > 2 * sight.observers {
                     continue;
@@ -144,19 +149,19 @@ impl<'a> Sight<'a> {
         match setting.model {
             Model::Register | Model::CasRegister => {}
             Model::AppendKv => self.wholes.extend(returned),
-            // Each element is there or not, whatever the others are.
+            // Each element's presence is independent of the other elements.
             Model::Set => {
                 let whole = [returned, setting.initial.as_ref()];
                 let lists = whole.into_iter().flatten().filter_map(Value::as_list);
                 self.values.extend(lists.flatten().map(Some));
                 self.values.insert(element(&operation.function));
             }
-            // Dequeues, additions: they speak of no value, and change what every other one sees.
+            // Dequeues and additions mention no value, but affect what every other operation sees.
             Model::Queue | Model::UnorderedQueue | Model::Counter => {
                 self.values.insert(None);
                 self.values.insert(element(&operation.function));
             }
-            // What others do with a lock in between changes nothing for its next holder.
+            // Other sessions' use of a lock in the meantime does not affect its next holder.
             Model::Lock => {
                 self.values.insert(None);
                 self.holders.insert(operation.session);
@@ -170,7 +175,7 @@ impl<'a> Sight<'a> {
         }
     }
 
-    /// Whether one of the texts or lists that were seen may hold what an update put there.
+    /// Returns whether any observed text or list may contain the value that an update added.
     fn may_show(&self, function: &Function) -> bool {
         let Some(part) = subject(function) else {
             return true;
@@ -185,13 +190,13 @@ impl<'a> Sight<'a> {
     }
 }
 
-/// Who takes a lock or gives it back.
+/// Returns the session of an operation that acquires or releases a lock.
 fn holder(operation: &Operation) -> Option<SessionId> {
     let is_of_lock = matches!(operation.function, Function::Acquire | Function::Release);
     is_of_lock.then_some(operation.session)
 }
 
-/// What an update leaves behind, puts in or takes out; `None` where it names nothing.
+/// Returns the value that an update writes, adds or removes, or `None` if it names no value.
 fn subject(function: &Function) -> Option<&Value> {
     match function {
         Function::Write(value)
@@ -212,7 +217,7 @@ fn subject(function: &Function) -> Option<&Value> {
     }
 }
 
-/// The element that an operation speaks of.
+/// Returns the element that an operation mentions.
 fn element(function: &Function) -> Option<&Value> {
     match function {
         Function::Contains(value) => Some(value),
@@ -220,7 +225,7 @@ fn element(function: &Function) -> Option<&Value> {
     }
 }
 
-/// What a compare-and-set expects.
+/// Returns the value that a compare-and-set expects.
 fn expectation(function: &Function) -> Option<Option<&Value>> {
     match function {
         Function::CompareAndSet { expected, .. } => Some(expected.as_ref()),

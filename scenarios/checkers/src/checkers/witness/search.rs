@@ -1,4 +1,5 @@
-//! The search for the core: the culprit first, then a window before it that is enough, then nothing that can go.
+//! The search for a minimal set of operations that proves a violation. It finds the culprit,
+//! selects a sufficient window of earlier operations, and then removes all unnecessary operations.
 
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
@@ -11,12 +12,13 @@ use super::project::{SubHistory, project};
 use super::relevance::Updates;
 use super::{Core, SEARCHED};
 
-/// One history, and what was spent on it.
+/// The state of a search for a `Core` in one history, including the cost so far.
 pub(super) struct Bench<'a> {
     pub(super) question: &'a Question<'a>,
     check: Check,
     pub(super) updates: Updates<'a>,
-    /// The setting of sub-histories: with a budget that leaves something for others.
+    /// The settings for checking sub-histories. Their budget is reduced so that no single check can
+    /// use up the total budget.
     setting: Setting,
     pub(super) cost: u64,
     cost_max: u64,
@@ -24,10 +26,10 @@ pub(super) struct Bench<'a> {
     is_hurried: bool,
 }
 
-/// What a judge says of a sub-history.
+/// A checker's verdict on a sub-history.
 #[derive(Debug)]
 pub(super) enum Said {
-    /// It violates the guarantee, however the rest is put back.
+    /// The sub-history violates the guarantee no matter how the omitted operations are restored.
     Violated(Box<Witness>),
     Explained,
     Undecided,
@@ -39,11 +41,12 @@ impl Said {
     }
 }
 
-/// No sub-history may cost more than this part of the budget …
+/// The divisor that limits each sub-history to a fraction of the budget.
 const SHARE: u64 = 16;
-/// … and the whole history is looked at so many times at most.
+/// The number of passes over the whole history that the total cost limit allows for.
 const LOOKS: u64 = 24;
-/// Of so many operations that a judge proves something with, the core is among them; more are no proof but a pile.
+/// The maximum number of operations in a usable hint. A longer hint is too vague to help in finding
+/// the `Core`.
 const HINT_MAX: usize = 64;
 
 impl<'a> Bench<'a> {
@@ -69,8 +72,9 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// The same for a guarantee of the catalog. A checker that does not search for an order enumerates the updates that ambiguous
-    /// reads may have seen. In all but tiny sub-histories that exhausts any budget, so it is stopped early.
+    /// Creates the search for a guarantee from the catalogue. A checker that does not search for an
+    /// order enumerates the updates that ambiguous reads may have seen. This enumeration exhausts
+    /// any budget in all but tiny sub-histories, so such a checker is stopped early.
     pub(super) fn for_guarantee(question: &'a Question<'a>, guarantee: &str, check: Check) -> Self {
         let history = question.history;
         let has_ambiguous_reads = history.first_repeated_write().is_some()
@@ -83,13 +87,14 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// What the judge says of some operations, which are sorted, when all others are put back at will.
+    /// Checks the sorted operations in `kept`, allowing all other operations to be restored in any
+    /// way.
     pub(super) fn said(&mut self, kept: &[OperationId]) -> Said {
         let optional = self.updates.relevant(kept, None);
         self.ask(&project(self.question.history, kept, &optional, None))
     }
 
-    /// The same, were one of them as it is given here.
+    /// Checks the operations in `kept` as `said` does, but with one of them replaced by `changed`.
     pub(super) fn said_if(&mut self, kept: &[OperationId], changed: &Operation) -> Said {
         let optional = self.updates.relevant(kept, Some(changed));
         self.ask(&project(
@@ -127,7 +132,8 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// What the judge says of a core that it finds violated, in its own words.
+    /// Returns the checker's own witness for the operations in `core`, if the checker finds a
+    /// violation in them.
     pub(super) fn judge_of(&mut self, core: &[OperationId]) -> Option<Box<Witness>> {
         match self.said(&sorted(core.iter().copied())) {
             Said::Violated(witness) => Some(witness),
@@ -142,7 +148,8 @@ impl<'a> Bench<'a> {
             Some((scope, until, window))
         })?;
         let culprit = scope[until];
-        // Reads are dropped first: who wrote a value tells more than who else saw it.
+        // Reads are dropped first, because the write of a value is more informative than another
+        // read of it.
         window.sort_by_key(|&id| {
             let said_at = Reverse(self.said_at(id));
             (!self.question.history.operation(id).is_update(), said_at)
@@ -162,8 +169,9 @@ impl<'a> Bench<'a> {
         })
     }
 
-    /// Operations that say something, in the order in which they said it: those of the key of the hint's culprit, those of
-    /// all of the hint's keys, and all. What the first of them proves needs no more.
+    /// Returns successively wider scopes to search: the key of the hint's culprit, all keys in the
+    /// hint, and all keys. Each scope lists its informative operations, sorted by `said_at`. A
+    /// wider scope is needed only if the narrower ones prove nothing.
     fn scopes(&self, hint: &[OperationId]) -> Vec<Vec<OperationId>> {
         let history = self.question.history;
         let of_hint: BTreeSet<KeyId> = hint.iter().map(|&id| history.key_id(id)).collect();
@@ -185,21 +193,23 @@ impl<'a> Bench<'a> {
         scopes.into_iter().map(operations).collect()
     }
 
-    /// Where an operation says what it says: at its end, or where nobody knows its end, at its beginning.
+    /// Returns the position at which an operation constrains the history. This is its end if it
+    /// succeeded, and its start otherwise.
     fn said_at(&self, id: OperationId) -> Place {
         let history = self.question.history;
         let ended = history.operation(id).is_ok().then(|| history.completed(id));
         ended.flatten().unwrap_or_else(|| history.invoked(id))
     }
 
-    /// The index of the operation of the scope with whose end it became impossible, and a window before it that is
-    /// enough. `None` where the scope violates nothing.
+    /// Returns the index in `scope` of the operation whose end made the history impossible, and a
+    /// sufficient window of earlier operations. Returns `None` if the scope has no violation.
     fn culprit(
         &mut self,
         scope: &[OperationId],
         hint: &[OperationId],
     ) -> Option<(usize, Vec<OperationId>)> {
-        // Where a judge names the culprit it is mostly right: a window and one look at all before it are enough.
+        // A checker that names a culprit is usually right, so it is enough to find a window and
+        // check all earlier operations once.
         let index_of = |id: &OperationId| scope.iter().position(|other| other == id);
         let named = hint.last().and_then(index_of);
         let window = named.and_then(|index| self.window(&scope[..=index], hint));
@@ -234,8 +244,9 @@ impl<'a> Bench<'a> {
             .is_violated()
     }
 
-    /// Operations that violate the guarantee together with the last of those `until` its end: those of the hint, or else as
-    /// many of those that spoke last as it takes.
+    /// Returns operations that violate the guarantee together with the last operation in `until`.
+    /// Uses the hint if that is enough, and otherwise as many of the most recent operations as are
+    /// needed.
     fn window(&mut self, until: &[OperationId], hint: &[OperationId]) -> Option<Vec<OperationId>> {
         let (&culprit, before) = until.split_last()?;
         let is_before = |id: &OperationId| {
@@ -244,7 +255,7 @@ impl<'a> Bench<'a> {
                 .binary_search_by_key(&place, |&other| self.said_at(other))
                 .is_ok()
         };
-        // A long hint is no hint.
+        // A long hint is not useful.
         let hint = hint.iter().take(HINT_MAX + 1).copied();
         let hinted: Vec<OperationId> = hint.filter(is_before).collect();
         if hinted.len() <= HINT_MAX && self.said(&with(hinted.clone(), culprit)).is_violated() {
@@ -264,7 +275,8 @@ impl<'a> Bench<'a> {
         }
     }
 
-    /// Operations, and behind them the updates before the culprit whose values they or the culprit saw.
+    /// Returns the operations in `near`, followed by the earlier updates whose values they or the
+    /// culprit saw.
     fn with_sources(
         &self,
         near: Vec<OperationId>,
@@ -276,12 +288,12 @@ impl<'a> Bench<'a> {
         let last = before.last().map(|&id| self.said_at(id));
         let mut window = near;
         let mut index = 0;
-        // Those that are added may have sources too.
+        // The added updates may have sources too.
         let mut next = Some(culprit);
         while let Some(id) = next {
             for value in seen(history.operation(id)) {
                 let sources = self.updates.of(history.key_id(id), value);
-                // Of many that leave the same, the last ones.
+                // If many updates produce the same value, take only the last few.
                 let in_time = |id: &&OperationId| Some(self.said_at(**id)) <= last;
                 for &source in sources.iter().rev().filter(in_time).take(4) {
                     if known.insert(source) {
@@ -295,7 +307,7 @@ impl<'a> Bench<'a> {
         window
     }
 
-    /// Whether each of the operations is certainly needed.
+    /// Returns whether every operation in `rest` is definitely needed.
     fn is_minimal(&mut self, rest: &[OperationId], culprit: OperationId) -> bool {
         (0..rest.len()).all(|left_out| {
             let mut others = rest.to_vec();
@@ -305,8 +317,9 @@ impl<'a> Bench<'a> {
     }
 }
 
-/// A budget for about three passes over a history for each session that reads, which is what the dearest checker without a search
-/// needs, and for trying all choices in a tiny history.
+/// Returns a budget of about three passes over the history for each session that reads. This is
+/// enough for the most expensive checker that does not search, and for trying all choices in a tiny
+/// history.
 fn few_passes(history: &History) -> u64 {
     const STATES_MIN: usize = 2_000;
     let reads = history.operations().filter(|it| !it.is_update());
@@ -314,12 +327,13 @@ fn few_passes(history: &History) -> u64 {
     (STATES_MIN + 3 * (readers.len() + 1) * history.operation_count()) as u64
 }
 
-/// What tells us anything: what happened, and updates that may have.
+/// Returns whether an operation is informative, meaning that it succeeded or is an update that may
+/// have taken effect.
 fn says_something(operation: &&Operation) -> bool {
     operation.is_ok() || operation.is_update() && !operation.is_fail()
 }
 
-/// The values that an operation says the key held.
+/// Returns the values that, according to an operation, its key held.
 fn seen(operation: &Operation) -> Vec<Option<&Value>> {
     let mut values = Vec::new();
     if let Function::CompareAndSet { expected, .. } = &operation.function {
@@ -342,7 +356,7 @@ fn seen(operation: &Operation) -> Vec<Option<&Value>> {
     values
 }
 
-/// Some operations and the culprit, sorted.
+/// Returns `operations` and the culprit, sorted.
 fn with(mut operations: Vec<OperationId>, culprit: OperationId) -> Vec<OperationId> {
     operations.push(culprit);
     sorted(operations)

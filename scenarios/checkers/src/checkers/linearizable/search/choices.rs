@@ -1,4 +1,4 @@
-//! What can come next, and what of it is tried first.
+//! Determines which items can come next, and the order in which they are tried.
 
 use super::super::item::Duty;
 use super::super::links::NONE;
@@ -6,14 +6,16 @@ use super::super::memo::push_ascending;
 use super::{Choice, Search};
 
 impl Search<'_> {
-    /// Writes down which items of a lane could come next, as part of the place, and chooses among them.
+    /// Adds a lane's candidate items to the key of the current position, and to the list of
+    /// choices.
     pub(super) fn look_at(&mut self, lane: u32, last: &mut u32) {
         let head = self.head(lane);
         let mut node = self.events.after(head);
         let from = self.choices.len();
         while node != head && node.is_multiple_of(2) {
             let n = node / 2;
-            // Items of different lanes are not in order. No difference is 0.
+            // Items from different lanes are not in ascending order. A zero marks the start of a
+            // new ascending sequence, because no difference within a sequence is zero.
             if n < *last {
                 self.key.push(0);
                 *last = 0;
@@ -44,8 +46,8 @@ impl Search<'_> {
         }
     }
 
-    /// An item that could come next. Of those that can't be told apart only the most urgent one is tried: whoever has
-    /// more time can wait.
+    /// Offers an item as a choice. Among indistinguishable items, only the one with the earliest
+    /// deadline is tried, because the others can wait.
     fn offer(&mut self, n: u32, from: usize) {
         let item = self.items[n as usize];
         if item.duty != Duty::Must {
@@ -74,8 +76,9 @@ impl Search<'_> {
         self.choices.push(Choice::Make(n));
     }
 
-    /// The best choice comes last: letting go by, then what brings about what the most urgent item demands, then the
-    /// others by urgency, and last what need not have happened.
+    /// Sorts the choices so that the best is last. The order of preference is: skips, items that
+    /// produce the state required by the most urgent item, other mandatory items by urgency, and
+    /// finally optional items.
     pub(super) fn sort_choices(&mut self, from: usize) {
         let (items, cells) = (&self.items, &self.cells);
         let urgent = self.choices[from..]

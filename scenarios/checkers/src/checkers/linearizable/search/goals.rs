@@ -1,4 +1,4 @@
-//! What reads of a whole state say of the way there.
+//! Goals, which are whole-state reads that constrain the operations leading up to them.
 
 use crate::checkers::models::Machine;
 
@@ -6,13 +6,15 @@ use super::super::item::{Duty, Item};
 use super::super::links::Links;
 use super::Asked;
 
-/// What reads of a whole state say of the way there.
+/// The whole-state reads that constrain the operations leading up to them.
 #[derive(Debug, Default)]
 pub(super) struct Goals {
-    /// Items that return a whole state, by how much it is, for each object; heads after them.
+    /// For each object, the items that return the whole state, ordered by the size of that state.
+    /// The list heads come after the items.
     goals: Links,
     is_goal: Vec<bool>,
-    /// Items that may make less of a state, in order of invocation, for each object; heads after them.
+    /// For each object, the items that may shrink its state, in order of invocation. The list heads
+    /// come after the items.
     resets: Links,
     is_reset: Vec<bool>,
 }

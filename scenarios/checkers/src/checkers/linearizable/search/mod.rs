@@ -1,7 +1,8 @@
-//! The search for an order.
+//! The search for a legal order of operations.
 //!
-//! It goes down: at each place it makes one of the operations that can come next, and goes on from there; where nothing
-//! can, it goes back. The chapter says which operations can come next, and which places need not be entered.
+//! This is a depth-first search. At each position it applies one of the operations that can come
+//! next and continues from there, and it backtracks if none can. The parent module explains which
+//! operations can come next, and which positions can be skipped.
 
 mod choices;
 mod goals;
@@ -16,34 +17,37 @@ use super::memo::{Memo, push};
 use super::product::Product;
 use goals::Goals;
 
-/// How a search ended.
+/// The outcome of a search.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub(in crate::checkers) enum Outcome {
-    /// There is an order.
+    /// A legal order exists.
     Found,
-    /// There is none.
+    /// No legal order exists.
     Exhausted,
-    /// The budget ran out first.
+    /// The budget ran out before the search finished.
     OutOfBudget(&'static str),
 }
 
-/// An item whose answer is asked for rather than given.
+/// An item for which the search should find all legal responses, instead of checking a given
+/// response.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Asked<'a> {
-    /// Which item. It must have happened, and its call says nothing of its answer.
+    /// The index of the item. The item must have happened, and its call must not specify a
+    /// response.
     pub(super) item: usize,
-    /// Its function.
+    /// The item's function.
     pub(super) function: &'a Function,
-    /// As many answers are enough.
+    /// The number of legal responses after which the search stops.
     pub(super) answers_max: usize,
 }
 
-/// As many goals are compared with a state, the nearest first.
+/// The maximum number of goals (whole-state reads) that are compared with a state, nearest first.
 const GOALS_COMPARED_MAX: usize = 3;
-/// As many goals are looked at to find them.
+/// The maximum number of goals (whole-state reads) that are scanned when selecting the ones to
+/// compare.
 const GOALS_LOOKED_AT_MAX: usize = 16;
 
-/// One search. See the [module](self).
+/// The state of one search. See the [module](self).
 #[derive(Debug)]
 pub(super) struct Search<'a> {
     items: Vec<Item>,
@@ -51,42 +55,43 @@ pub(super) struct Search<'a> {
     budget: Budget,
     pub(super) states: u64,
 
-    /// Calls (even) and returns (odd) of each lane in order; heads after them. Items of
-    /// [`Duty::AnyTimeOrNever`] are not in it.
+    /// Each lane's calls (even nodes) and returns (odd nodes) in order, followed by the list heads.
+    /// Items with [`Duty::AnyTimeOrNever`] are not included.
     events: Links,
     lanes: u32,
-    /// For each lane the items that need not happen and have no bound, in order of invocation.
+    /// For each lane, the optional items that have no deadline, in order of invocation.
     at_any_time: Vec<Vec<u32>>,
-    /// Where such an item stands in `used`.
+    /// The bit in `used` for each item in `at_any_time`.
     use_of: Vec<u32>,
-    /// The item before it that can't be told apart from it.
+    /// For each item, the nearest earlier item that is indistinguishable from it.
     twin: Vec<u32>,
     used: Vec<u64>,
     must_left: usize,
 
     held: Product,
     cells: Cells,
-    /// The cell that each object is in.
+    /// The current cell of each object.
     cell: Vec<u32>,
-    /// How many items that must happen demand a cell, how many of any kind do, and how many leave it.
+    /// For each cell, the number of mandatory items that require it. `wanted` counts all items that
+    /// require it, and `makers` those that produce it.
     needed: Vec<u32>,
     wanted: Vec<u32>,
     makers: Vec<u32>,
-    /// Where nobody knows what objects hold at first: for each object a cell that is demanded and that no item leaves, so that
-    /// it must have been there.
+    /// The inferred initial cell of each object, if the initial state is unknown. A cell that is
+    /// required but that no item produces must be the object's initial cell.
     found_at_first: Vec<u32>,
 
     goals: Goals,
-    /// Items that must come later than others whatever their lanes say: how many of those are left, and, for each item,
-    /// who waits for it.
+    /// For each item, the number of unresolved items that must precede it regardless of lanes.
+    /// `waiters` lists the items that wait for each item.
     waits: Vec<u32>,
     waiters: Vec<Vec<u32>>,
 
     asked: Option<Asked<'a>>,
-    /// The number of the answer that the asked item gave on the way here.
+    /// The index of the response that the queried item gave on the current path.
     answered: Option<usize>,
     pub(super) answers: Vec<Option<Value>>,
-    /// Which of them were proven legal.
+    /// Whether each response in `answers` has been proven legal.
     pub(super) legal: Vec<bool>,
 
     memo: Memo,
@@ -109,7 +114,7 @@ struct Frame {
     choices: usize,
 }
 
-/// What can be done next: make the item, or let it go by.
+/// A possible next step, which either applies an item or skips it.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Choice {
     Make(u32),
@@ -123,8 +128,9 @@ enum Entered {
 }
 
 impl<'a> Search<'a> {
-    /// A search for an order of these items, which are in the order of their invocations. `earlier` names pairs of
-    /// items that must come in this order, besides what lanes demand.
+    /// Creates a search for an order of `items`, which must be sorted by invocation. `earlier`
+    /// lists pairs of items that must come in the given order, in addition to the constraints from
+    /// lanes.
     pub(super) fn new(
         items: &[Item],
         earlier: &[(u32, u32)],
@@ -224,7 +230,8 @@ impl<'a> Search<'a> {
         self.goals = Goals::of(&self.items, self.machine, self.cell.len(), self.asked);
     }
 
-    /// Searches. In a search that asks for answers, `Exhausted` means that all of them were found.
+    /// Runs the search. If the search is for legal responses, `Exhausted` means that all of them
+    /// were found.
     pub(super) fn run(&mut self) -> Outcome {
         if self.is_dead_from_the_start() {
             return Outcome::Exhausted;
@@ -255,7 +262,7 @@ impl<'a> Search<'a> {
         Outcome::Exhausted
     }
 
-    /// The answer that led here is legal. Returns whether to look for more.
+    /// Records the response on the current path as legal. Returns whether to look for more.
     fn note_answer(&mut self) -> bool {
         let (Some(asked), Some(answer)) = (&self.asked, self.answered) else {
             return false;
@@ -273,7 +280,7 @@ impl<'a> Search<'a> {
         (bytes + trail as u64 > self.budget.bytes).then_some("bytes")
     }
 
-    /// Whether something must have found a state that nothing brings about.
+    /// Returns whether a mandatory item requires a state that nothing can produce.
     fn is_dead_from_the_start(&mut self) -> bool {
         let is_any = self.machine.is_any(self.machine.initial());
         if is_any {
@@ -293,7 +300,8 @@ impl<'a> Search<'a> {
         false
     }
 
-    /// Whether an object whose first state was `held` has left it for another one than that which must have been there.
+    /// Returns whether an object has moved from the unknown initial state `held` to a state other
+    /// than its inferred initial state.
     fn has_missed_first(&self, object: u32, held: StateId) -> bool {
         let Some(&cell) = self.found_at_first.get(object as usize) else {
             return false;
@@ -305,7 +313,8 @@ impl<'a> Search<'a> {
             && self.held.get(object) != held
     }
 
-    /// A place: makes everything that can be made without harm, and then looks at what is left to choose.
+    /// Enters a search position by applying every operation that is safe to apply, and then
+    /// collecting the remaining choices.
     fn enter(&mut self) -> Entered {
         self.states += 1;
         self.absorb();
@@ -335,8 +344,9 @@ impl<'a> Search<'a> {
         Entered::Open
     }
 
-    /// Makes all operations that must happen, can happen now, and never change anything: whatever else happens, they do
-    /// no harm here, and later they might not find what they found.
+    /// Applies all mandatory read-only operations that are currently possible. Applying them now
+    /// cannot affect other operations, whereas the state that they observed might no longer exist
+    /// later.
     fn absorb(&mut self) {
         loop {
             let before = self.trail.len();
@@ -366,7 +376,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Makes a choice, unless it leads nowhere.
+    /// Applies a choice, unless it leads to a dead end.
     fn make(&mut self, choice: Choice) -> bool {
         let n = match choice {
             Choice::Make(n) => n,
@@ -388,7 +398,7 @@ impl<'a> Search<'a> {
             return false;
         };
         if after == held && item.duty != Duty::Must {
-            // It would be used up for nothing.
+            // There is no benefit in using up an optional item that changes nothing.
             return false;
         }
         let cell = self.cell[item.object as usize];
@@ -401,7 +411,7 @@ impl<'a> Search<'a> {
         !left_for_good && !is_astray && !self.has_missed_first(item.object, held)
     }
 
-    /// Makes the asked item here, whatever it returns here.
+    /// Applies the queried item at this position, with whatever response it would give here.
     fn ask(&mut self, asked: Asked<'_>) -> bool {
         let item = self.items[asked.item];
         let held = self.held.get(item.object);
@@ -424,7 +434,8 @@ impl<'a> Search<'a> {
         true
     }
 
-    /// Whether a growing call would lead away from what a later read returned.
+    /// Returns whether a call that adds to the state would make the state inconsistent with a later
+    /// read's result.
     fn strays(&self, n: u32, held: StateId) -> bool {
         let item = &self.items[n as usize];
         self.machine.grows(item.call)
@@ -435,13 +446,14 @@ impl<'a> Search<'a> {
             })
     }
 
-    /// Whether an object can no longer grow into what a later read returned.
+    /// Returns whether an object's state can no longer grow into a later read's result.
     fn is_astray(&self, object: u32, state: StateId) -> bool {
         self.goals_ahead(object)
             .any(|goal| !self.machine.reaches(state, self.items[goal].call))
     }
 
-    /// Reads of a whole state that will come before anything can make less of it.
+    /// Iterates over the whole-state reads that will occur before any operation can shrink the
+    /// state.
     fn goals_ahead(&self, object: u32) -> impl Iterator<Item = usize> + '_ {
         let reset = self.goals.first_reset(object, self.items.len());
         let until = reset.map_or(NONE, |n| match self.lanes {
@@ -455,7 +467,7 @@ impl<'a> Search<'a> {
             .take(GOALS_COMPARED_MAX)
     }
 
-    /// An item is done with: made, or let go by.
+    /// Marks an item as resolved, whether it was applied or skipped.
     fn resolve(&mut self, n: u32, after: StateId) {
         let at = n as usize;
         let item = self.items[at];
@@ -477,7 +489,7 @@ impl<'a> Search<'a> {
         self.goals.take_out(n);
         if after != before {
             self.held.set(item.object, after);
-            // Who changes nothing has found out what was there.
+            // A read-only item reveals the object's current state.
             self.cell[item.object as usize] = match self.cells.leaves[at] {
                 NONE => self.cells.demands[at],
                 left => left,
@@ -509,7 +521,7 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Counts an item out, or in again.
+    /// Subtracts an item from the counters, or adds it back, according to `change`.
     fn count(&mut self, at: usize, change: fn(u32, u32) -> u32) {
         let must = self.items[at].duty == Duty::Must;
         if must {
@@ -534,9 +546,10 @@ impl<'a> Search<'a> {
         }
     }
 
-    /// Whether anything that is left demands what the item would leave; `true` where nobody can say.
+    /// Returns whether any remaining item requires the state that this item would produce, or
+    /// `true` if that is unknown.
     fn is_wanted(&self, n: u32) -> bool {
-        // What is asked for may be answered with anything.
+        // The queried item may respond with any state.
         let is_asking = self.asked.is_some() && self.answered.is_none();
         let left = self.cells.leaves[n as usize];
         is_asking || left == NONE || self.wanted[left as usize] > 0

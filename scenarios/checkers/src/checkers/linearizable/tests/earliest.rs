@@ -1,4 +1,5 @@
-//! Many keys, one of them hard: the others are judged all the same, and the first fall is told.
+//! Checks that one hard key does not prevent the other keys from being checked, and that the
+//! earliest violation is reported.
 
 use crate::checkers::linearizable::Looks;
 use proptest::prelude::*;
@@ -9,8 +10,9 @@ use crate::checkers::{Finding, Model, Ruling, models};
 use crate::history::sketch::Sketch;
 use crate::history::{Completion, Function, History, OperationId, Value};
 
-/// Elements that were put in twice at once, all of them, and come out in an order that only a long search explains, or
-/// refutes.
+/// The number of elements in the key that is hard to check. Each element is enqueued twice, and all
+/// enqueues are concurrent. The elements are dequeued in an order that only a long search can
+/// explain or refute.
 const HARD: i64 = 12;
 
 fn hard_queue(s: &mut Sketch, key: &str) {
@@ -72,7 +74,7 @@ fn a_hard_key_leaves_others_enough_of_the_budget() {
             judged(&s.history, 50_000).finding,
             Finding::Undecided(_)
         ));
-        // Twice the same element: the quick way can't tell.
+        // The same element is enqueued twice, so the fast path cannot decide this key.
         put(&mut s, "easy", 1);
         put(&mut s, "easy", 1);
         put(&mut s, "easy", 2);
@@ -81,7 +83,7 @@ fn a_hard_key_leaves_others_enough_of_the_budget() {
     }
 }
 
-/// What the search of each whole key says, one after the other.
+/// Returns the earliest culprit found by searching each whole key in turn.
 fn first_of_all(history: &History, model: Model) -> Option<OperationId> {
     let mut judge = Judge::new(history, &setting(model)).expect("known functions");
     let mut culprits = Vec::new();

@@ -1,5 +1,6 @@
-//! The judges that search are judged: by an oracle that tries all orders, on small histories of each model. Half of
-//! them come from an object that is really atomic, and the others are those with wrong answers in them.
+//! Tests the search-based checkers against an oracle that tries all orders, using small histories
+//! of each model. Half of the histories come from a truly atomic object. The other half are
+//! generated in the same way but include wrong responses.
 
 mod earliest;
 mod oracle;
@@ -18,30 +19,30 @@ use crate::history::sketch::Sketch;
 use crate::history::{Completion, Function, History, OperationId, Place, Value};
 use oracle::Oracle;
 
-/// More would take the oracle too long.
+/// The maximum number of operations in a history. More would make the oracle too slow.
 const OPERATIONS_MAX: usize = 7;
 
-/// What a random history is like.
+/// The parameters of a random history.
 #[derive(Clone, Copy, Debug)]
 struct Kind {
     model: Model,
     keys: u32,
     /// Whether no value is written twice.
     unique: bool,
-    /// Of 16 answers so many are wrong.
+    /// The rate of wrong responses, in sixteenths.
     wrong: u8,
-    /// Whether a session does one thing at a time.
+    /// Whether each session performs one operation at a time.
     one_at_a_time: bool,
     sessions: u8,
     operations_max: usize,
 }
 
-/// A simulated object that is atomic: every operation takes effect at one moment.
+/// A simulated atomic object, on which every operation takes effect at a single moment.
 struct Simulation {
     kind: Kind,
     sketch: Sketch,
     states: Vec<Option<Value>>,
-    /// What is open: its key, and what it returned if it has taken effect.
+    /// The open operations, each with its key and, if it has taken effect, its result.
     open: Vec<(OperationId, usize, Option<Option<Value>>)>,
 }
 
@@ -127,7 +128,7 @@ impl Simulation {
         self.take_effect(at);
         let (id, _, returned) = self.open.swap_remove(at);
         let Some(mut returned) = returned else {
-            // A compare-and-set that found something else.
+            // This is a compare-and-set that found an unexpected value.
             if what / 8 % 16 < self.kind.wrong {
                 self.sketch.ok(id);
             } else {
@@ -173,7 +174,7 @@ fn function(model: Model, choice: u8, number: i64, other: i64) -> Function {
     }
 }
 
-/// Another answer than the right one, perhaps.
+/// Returns an arbitrary response, which may differ from the correct one.
 fn wrong(model: Model, function: &Function, what: u8) -> Option<Option<Value>> {
     let number = i64::from(what % 5);
     Some(match (model, function) {
@@ -222,7 +223,7 @@ fn kinds(model: Model) -> impl Iterator<Item = Kind> {
         })
 }
 
-/// Runs a test on so many histories of each kind.
+/// Runs a test on `cases` histories of each kind.
 fn on_histories(
     cases: u32,
     model: Model,
@@ -259,7 +260,8 @@ fn show(history: &History) -> String {
     history.json_lines().collect::<Vec<_>>().join("\n")
 }
 
-/// Compares a model's verdicts with the oracle's, and demands that there were enough of each.
+/// Compares a model's verdicts with the oracle's, and checks that each verdict occurred often
+/// enough.
 fn agrees_with_the_oracle(model: Model, by: Precedence) {
     let (mut held, mut fell) = (0, 0);
     on_histories(400, model, |kind, history| {
@@ -323,8 +325,8 @@ fn locks_are_judged_as_by_trying_all_orders() {
     agrees_with_the_oracle(Model::Lock, Precedence::RealTime);
 }
 
-/// Ten thousand histories for each of the two judges: the answers are those of objects that held something at first, which
-/// nobody is told.
+/// Tests each of the two checkers on ten thousand histories of objects whose initial values are
+/// hidden from the checker.
 #[test]
 fn keys_that_held_anything_at_first_are_judged_as_by_trying_all_beginnings() {
     for by in [Precedence::RealTime, Precedence::Session] {
@@ -365,7 +367,8 @@ fn sequential_consistency_is_judged_as_by_trying_all_orders() {
     }
 }
 
-/// Operations are dropped, or made optional in one of the two ways.
+/// Tests partial histories, in which operations are either dropped or made optional, with or
+/// without a deadline.
 #[test]
 fn parts_of_histories_are_judged_as_by_trying_all_orders() {
     for (model, by) in
@@ -404,7 +407,8 @@ fn parts_of_histories_are_judged_as_by_trying_all_orders() {
     }
 }
 
-/// The culprit is the first end at which there is no order, and what it could have returned is what the oracle finds.
+/// The culprit is the first operation whose completion leaves no valid order. The legal responses
+/// reported for it must match the oracle's.
 #[test]
 fn the_culprit_is_one_demand_too_many_and_its_legal_answers_are_all_found() {
     for model in models::all() {
@@ -438,10 +442,10 @@ fn the_culprit_is_one_demand_too_many_and_its_legal_answers_are_all_found() {
             if impossible.is_all {
                 prop_assert_eq!(legal, expected, "{}", show(history));
             } else if model == Model::UnorderedQueue {
-                // Where elements repeat, nobody says what is legal.
+                // If elements repeat, the checker may not find all legal responses.
                 prop_assert!(legal.iter().all(|answer| expected.contains(answer)));
             } else {
-                // Enough is enough.
+                // The search stops once it has found enough responses.
                 prop_assert!(legal.len() >= 6 && legal.len() < expected.len());
                 prop_assert!(legal.iter().all(|answer| expected.contains(answer)));
             }
@@ -452,7 +456,8 @@ fn the_culprit_is_one_demand_too_many_and_its_legal_answers_are_all_found() {
     }
 }
 
-/// What had begun by then: what had ended has happened, and the rest may have.
+/// Returns the operations invoked before `last`. Those that had completed by then must have
+/// happened, and the others are optional.
 fn until(history: &History, last: Place) -> Vec<(OperationId, Duty)> {
     let begun = history
         .operations()
@@ -554,7 +559,8 @@ fn past_the_budget_nobody_can_say() {
     }
     let last = sketch.begin(0, Function::Enqueue(Value::Int(99)));
     sketch.ok(last);
-    // Each element was put in twice, and the last one is taken when each of the others was taken once.
+    // Each element was enqueued twice, and the last element is dequeued after each of the others
+    // has been dequeued only once.
     for n in [0, 1, 2, 3, 4, 5, 6, 99] {
         let id = sketch.begin(0, Function::Dequeue);
         sketch.complete(id, Completion::Ok(Some(Value::Int(n))));

@@ -1,4 +1,5 @@
-//! The definitions, without any cleverness: all orders are tried, and models are plain functions on values.
+//! A brute-force implementation of the definitions. It tries all orders, and its models are plain
+//! functions on values.
 
 use std::collections::BTreeSet;
 
@@ -6,10 +7,11 @@ use crate::checkers::linearizable::{Duty, Precedence};
 use crate::checkers::{Model, NullRead};
 use crate::history::{Completion, Function, History, KeyId, OperationId, SessionId, Value};
 
-/// What a key holds, and what a call returned; `None` where the model would have refused.
+/// A key's state after a call, and the call's result.
 type Step = (Option<Value>, Option<Value>);
 
-/// A call on a state by a session: the state after it, and what it returns. Only queues without an order have a choice.
+/// Returns the possible states and results after a session makes a call in `state`. Only unordered
+/// queues have more than one.
 pub(super) fn steps(
     model: Model,
     state: &Option<Value>,
@@ -103,17 +105,17 @@ fn step(model: Model, state: &Option<Value>, function: &Function) -> Option<Step
     })
 }
 
-/// Tries all orders of what is kept.
+/// A checker that tries all orders of the kept operations.
 pub(super) struct Oracle<'a> {
     pub(super) history: &'a History,
     pub(super) model: Model,
     pub(super) null_read: NullRead,
     pub(super) by: Precedence,
-    /// For each key what it may hold at first.
+    /// The possible initial values of each key.
     initial: Vec<Vec<Option<Value>>>,
-    /// An operation whose result is asked for.
+    /// An operation whose legal results are to be found.
     pub(super) asked: Option<OperationId>,
-    /// What it returned in the orders that were found.
+    /// The results of that operation in the legal orders found.
     pub(super) answers: BTreeSet<Option<Value>>,
 }
 
@@ -130,7 +132,8 @@ impl<'a> Oracle<'a> {
         }
     }
 
-    /// The same where nobody knows what keys held at first: it tries all that anybody could have noticed.
+    /// Creates an oracle for unknown initial values. It tries every initial value that an operation
+    /// could have observed.
     pub(super) fn of_any_beginning(history: &'a History, model: Model, by: Precedence) -> Self {
         let keys = (0..history.key_count() as u32).map(KeyId);
         Self {
@@ -148,7 +151,7 @@ impl<'a> Oracle<'a> {
         self.explore(&left, &states, None)
     }
 
-    /// Everything, as it happened.
+    /// Returns whether the complete history has a legal order.
     pub(super) fn holds_all(&mut self) -> bool {
         let all: Vec<_> = self
             .history
@@ -196,7 +199,7 @@ impl<'a> Oracle<'a> {
                 continue;
             }
             let key = self.history.key_id(next).0 as usize;
-            // What had to be in time and was not never happened.
+            // An optional operation that has missed its deadline never happened.
             let rest: Vec<(OperationId, Duty)> = left
                 .iter()
                 .copied()
@@ -220,7 +223,7 @@ impl<'a> Oracle<'a> {
         false
     }
 
-    /// What may become of a state by an operation, and what it is told to have returned.
+    /// Returns the possible states after an operation, each with the result to report for it.
     fn outcomes(&self, id: OperationId, duty: Duty, before: &Option<Value>) -> Vec<Step> {
         let operation = self.history.operation(id);
         let steps = steps(self.model, before, &operation.function, operation.session);
@@ -229,7 +232,7 @@ impl<'a> Oracle<'a> {
             return steps.into_iter().filter(agrees).collect();
         }
         match operation.function {
-            // What is refused when it is asked for changes nothing.
+            // A queried operation that is rejected changes nothing.
             Function::CompareAndSet { .. } => vec![(before.clone(), before.clone())],
             Function::Acquire | Function::Release => vec![(before.clone(), None)],
             _ => steps,
@@ -246,7 +249,7 @@ impl<'a> Oracle<'a> {
         if !asks || (returned.is_none() && self.null_read == NullRead::Any) {
             return true;
         }
-        // A read of nothing finds what was there at first.
+        // A read that returns nothing has found the initial value.
         let empty = match self.model {
             Model::Counter => Value::Int(0),
             Model::AppendKv => Value::from(""),
@@ -264,8 +267,8 @@ impl<'a> Oracle<'a> {
     }
 }
 
-/// What a key may have held at first, as far as anybody could have noticed: the values that were seen, and what those become
-/// without what was added.
+/// Returns the observable candidates for a key's initial value. These are the values that were
+/// seen, both as they are and with any additions removed.
 fn beginnings(history: &History, model: Model, key: KeyId) -> Vec<Option<Value>> {
     let operations = || {
         history
@@ -305,7 +308,7 @@ fn beginnings(history: &History, model: Model, key: KeyId) -> Vec<Option<Value>>
             found.extend(subsets(&seen).map(|it| Some(Value::List(it.into()))));
         }
         Model::Queue => {
-            // Elements came out in the order in which they had been there, and any order of those is possible.
+            // Elements are dequeued in their initial order, which could be any permutation.
             let mut orders: Vec<Vec<Value>> = Vec::new();
             for subset in subsets(&seen) {
                 permute(&mut subset.clone(), 0, &mut orders);

@@ -1,4 +1,5 @@
-//! Queues of unique elements: decided without a search, and as by searching.
+//! Checks that queues of unique elements are decided without a search, with the same result as a
+//! search.
 
 use proptest::prelude::*;
 use proptest::test_runner::TestCaseError;
@@ -11,7 +12,8 @@ use crate::checkers::{Finding, Model, Ruling, Setting};
 use crate::history::sketch::Sketch;
 use crate::history::{Completion, Function, History, OperationId, Place, Value};
 
-/// One queue. Of 16 answers so many are wrong.
+/// Returns the parameters for a history of one queue, in which `wrong` of every 16 responses are
+/// wrong.
 fn kind(wrong: u8, one_at_a_time: bool, unique: bool, operations_max: usize) -> Kind {
     Kind {
         model: Model::Queue,
@@ -31,7 +33,8 @@ fn kinds(operations_max: usize) -> impl Iterator<Item = Kind> {
         .map(move |(wrong, one)| kind(wrong, one, true, operations_max))
 }
 
-/// What is kept of a history: everything, or a part in which operations may be optional.
+/// Iterates over selections from a history: the whole history, and subsets in which some operations
+/// are optional.
 fn parts(history: &History) -> impl Iterator<Item = Vec<(OperationId, Duty)>> + '_ {
     let masks = [None, Some(0b0110_1001_u64), Some(0b1101_0010)];
     masks.into_iter().map(move |mask| {
@@ -48,7 +51,7 @@ fn parts(history: &History) -> impl Iterator<Item = Vec<(OperationId, Duty)>> + 
     })
 }
 
-/// How often the quick way could tell, and how often it could not.
+/// Counts of how often the fast path reached each verdict, and how often it was undecided.
 #[derive(Debug, Default)]
 struct Tally {
     held: u32,
@@ -57,7 +60,7 @@ struct Tally {
 }
 
 impl Tally {
-    /// What the quick way says has to be what `expected` says, where it says anything.
+    /// Checks that the fast path agrees with `expected` whenever it reaches a verdict.
     fn compare(
         &mut self,
         judge: &mut Judge<'_>,
@@ -98,7 +101,8 @@ fn queues_of_unique_elements_are_judged_as_by_trying_all_orders() {
     assert!(tally.unclear < 500, "{tally:?}");
 }
 
-/// The oracle can't go so far, but the search can, which is compared with it elsewhere.
+/// These histories are too long for the oracle, so the search serves as the reference. Other tests
+/// compare the search with the oracle.
 #[test]
 fn longer_queues_of_unique_elements_are_judged_as_by_searching() {
     let mut tally = Tally::default();
@@ -120,7 +124,7 @@ fn longer_queues_of_unique_elements_are_judged_as_by_searching() {
     assert!(out_of_budget < 500, "{out_of_budget} were not compared");
 }
 
-/// An element that was put in twice leaves the rest to be judged.
+/// An element that was enqueued twice does not prevent the other elements from being checked.
 #[test]
 fn queues_of_repeated_elements_are_never_judged_wrongly() {
     let mut tally = Tally::default();
@@ -137,7 +141,8 @@ fn queues_of_repeated_elements_are_never_judged_wrongly() {
     assert!(tally.fell > 500, "{tally:?}");
 }
 
-/// A queue that is really atomic, kept busy by so many clients. One outcome in eight is unknown.
+/// Returns the history of a truly atomic queue that `clients` clients keep busy. One outcome in
+/// eight is unknown.
 fn busy(clients: u8, operations_max: usize) -> History {
     let mut draw = 11_u64;
     let mut byte = || {
@@ -231,7 +236,8 @@ fn what_was_in_the_queue_at_first_is_taken_out_first() {
     assert!(!take(&[Some(1), Some(2), Some(3), Some(4)]));
 }
 
-/// Two elements lie in front of the one that was taken: two dequeues that nobody knows of must have taken them.
+/// Two elements are ahead of the element that was dequeued, so two dequeues with unknown results
+/// must have removed them.
 #[test]
 fn dequeues_of_unknown_outcome_are_counted() {
     let history = |blind: usize, last: Option<i64>| {
@@ -265,7 +271,7 @@ fn dequeues_of_unknown_outcome_are_counted() {
     );
 }
 
-/// A dequeue that has to be over in time can't have come between two that began after it had ended.
+/// A dequeue with a deadline cannot be ordered between two dequeues that began after it ended.
 #[test]
 fn a_blind_dequeue_with_a_bound_is_left_to_the_search() {
     let mut sketch = Sketch::new();

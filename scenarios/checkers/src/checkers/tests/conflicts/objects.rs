@@ -1,4 +1,4 @@
-//! Conflicts about what is added to: lists, sets, counters and queues.
+//! Tests of conflicts on objects that accumulate updates: lists, sets, counters and queues.
 
 use proptest::prelude::*;
 
@@ -38,7 +38,8 @@ fn an_append_that_a_concurrent_one_replaced_is_lost() {
     );
     let fell = judged(LOST, &s, &[Some(list(&["b"]))]);
     assert_eq!(operations(&fell), [b.0, a.0]);
-    // With nothing newer there, it is missing, which is for durability to say.
+    // If no newer element is present, the element is merely missing. The durability checker reports
+    // that case.
     let mut s = Sketch::new();
     s.does(1, append("a"));
     s.does(1, append("b"));
@@ -178,8 +179,8 @@ fn keys_that_mix_objects_and_whole_values_show_no_second_effect() {
 }
 
 proptest! {
-    /// A list to which everything is appended once is never accused, whatever part of it a read shows; with one element
-    /// doubled it always is.
+    /// If each element is appended once, a partial read of the list is never flagged, but a read
+    /// with a duplicated element is always flagged.
     #[test]
     fn doubling_an_element_is_caught(
         count in 1..8_usize, cuts in prop::collection::vec(0..9_usize, 0..6), which in 0..8_usize
@@ -202,7 +203,8 @@ proptest! {
         prop_assert_eq!(doubled.holds(), Some(false));
     }
 
-    /// Of concurrent additions any may be unknown; the sums that some choice of them explains, and no others, pass.
+    /// Any of the concurrent additions may have an unknown outcome. A sum passes exactly when some
+    /// choice of those additions explains it.
     #[test]
     fn a_counter_is_judged_as_every_choice_of_the_unknown_says(
         additions in prop::collection::vec((1..4_i64, 0..3_u8), 1..7), held in 0..25_i64

@@ -1,4 +1,4 @@
-//! Numbers that a store gives.
+//! Tests of the numbers that a store assigns.
 
 use super::{alone, operations, why};
 use crate::history::sketch::Sketch;

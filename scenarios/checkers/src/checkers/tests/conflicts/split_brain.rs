@@ -1,4 +1,4 @@
-//! Split brain, by the names of the replicas that answered.
+//! Tests of split brain, which is detected from the names of the replicas that responded.
 
 use proptest::prelude::*;
 
@@ -40,10 +40,10 @@ fn a_leader_that_handed_over_may_answer_late() {
     let mut s = Sketch::new();
     puts(&mut s, "l1", "x", "a");
     puts(&mut s, "l2", "x", "b");
-    // A follower by now, and behind.
+    // The old leader is now a lagging follower.
     gets(&mut s, "l1", "x", Some("a"));
     assert_eq!(alone(CHECK, &s).holds(), Some(true));
-    // It leads again, and knows.
+    // The old leader leads again, and has the newer write.
     puts(&mut s, "l1", "y", "c");
     gets(&mut s, "l1", "x", Some("b"));
     assert_eq!(alone(CHECK, &s).holds(), Some(true));
@@ -63,7 +63,7 @@ fn two_replicas_accept_updates_of_one_version() {
     let mut same = s.clone();
     s.complete_at(Some("l2"), two, Completion::Ok(None));
     assert_eq!(operations(&alone(CHECK, &s)), [0, 1, 2]);
-    // One replica that accepts both loses an update, with one brain.
+    // If a single replica accepts both writes, that is a lost update but not a split brain.
     same.complete_at(Some("l1"), two, Completion::Ok(None));
     assert_eq!(alone(CHECK, &same).holds(), Some(true));
 }
@@ -78,7 +78,8 @@ fn without_names_nobody_can_tell() {
 }
 
 proptest! {
-    /// Leaders that hand over to each other with all they know, and followers that lag, are one brain at a time.
+    /// Lagging followers, and leaders that hand over with all their data, are never reported as a
+    /// split brain.
     #[test]
     fn one_brain_that_moves_is_never_accused(
         steps in prop::collection::vec((0..4_u8, 0..3_usize, any::<bool>()), 1..60)

@@ -1,4 +1,4 @@
-//! Conflicts about whole values.
+//! Tests of conflicts on whole values.
 
 use proptest::prelude::*;
 
@@ -20,7 +20,7 @@ fn cas(expected: Option<&str>, new: &str) -> Function {
     }
 }
 
-/// Two people open a page, and both save what they made of it.
+/// Returns a history in which two users open a page and both save their edits.
 fn two_editors() -> Sketch {
     let mut s = Sketch::new();
     s.does(0, write("draft"));
@@ -112,7 +112,7 @@ fn two_compare_and_sets_of_one_value_can_not_both_succeed() {
     assert_eq!(operations(&alone(LOST, &s)), [0, 1, 2]);
     refused.fail(two);
     assert_eq!(alone(LOST, &refused).holds(), Some(true));
-    // From nothing, too.
+    // This also applies if the key starts out absent.
     let mut s = Sketch::new();
     s.does(1, cas(None, "b"));
     s.does(2, cas(None, "c"));
@@ -162,7 +162,7 @@ fn a_kept_back_result_is_no_base() {
     assert_eq!(ask(LOST, &s.history, None, &setting).holds(), None);
 }
 
-/// Two writes at once, both acknowledged.
+/// Returns a history of two concurrent writes, both acknowledged.
 fn at_once() -> (Sketch, OperationId, OperationId) {
     let mut s = Sketch::new();
     let (a, b) = (s.begin(1, write("a")), s.begin(2, write("b")));
@@ -298,7 +298,7 @@ fn siblings_beyond_the_bound_explode() {
         Some(true)
     );
     assert_eq!(alone(SIBLINGS, &s).holds(), Some(true));
-    // A list that somebody wrote as a whole is one value.
+    // A list that was written as a whole counts as a single value.
     let mut s = Sketch::new();
     s.does(0, Function::Write(list(&["a", "b", "c"])));
     let id = s.begin(1, Function::Read);
@@ -340,7 +340,8 @@ fn a_replica_that_is_behind_has_no_divergent_handler() {
     assert!(why(&judged(DIVERGENT, &calm, &held)).contains("concurrently"));
 }
 
-/// A random history of one key: sessions read and write; a read shows any value that was written before, or nothing.
+/// Builds a random history in which sessions read and write one key. A read returns any previously
+/// written value, or nothing.
 fn random(moves: &[(u8, u8, u8)]) -> Sketch {
     let mut s = Sketch::new();
     let (mut open, mut written): (Vec<OperationId>, Vec<String>) = (Vec::new(), Vec::new());
@@ -378,8 +379,8 @@ fn moves(most: usize) -> impl Strategy<Value = Vec<(u8, u8, u8)>> {
     prop::collection::vec(any::<(u8, u8, u8)>(), 1..most)
 }
 
-/// The read that an update was made from: the last operation of its session on the key, if that was a read that had
-/// shown a value.
+/// Returns the read on which an update was based. This is its session's previous operation on the
+/// key, if that was a read that returned a value.
 fn base(history: &History, update: &Operation) -> Option<OperationId> {
     let before = history.operations().filter(|o| o.id < update.id);
     let mut own: Vec<&Operation> = before.filter(|o| o.session == update.session).collect();
@@ -394,8 +395,9 @@ fn base(history: &History, update: &Operation) -> Option<OperationId> {
     }
 }
 
-/// Whether some order of the updates that extends "surely before" puts nothing acknowledged between any acknowledged
-/// update and the write that it was made from.
+/// Returns whether the updates have an order that loses nothing. Such an order extends "surely
+/// before", and places no acknowledged update between any acknowledged update and the write on
+/// which that update was based.
 fn some_order_loses_nothing(history: &History) -> bool {
     let mut updates: Vec<OperationId> = history
         .operations()
@@ -446,7 +448,7 @@ fn loses_nothing(history: &History, order: &[OperationId]) -> bool {
 proptest! {
     #![proptest_config(ProptestConfig { cases: 2_000, failure_persistence: None, ..ProptestConfig::default() })]
 
-    /// Whom the checker accuses no order of the updates acquits.
+    /// If the checker reports a lost update, no legal order of the updates avoids it.
     #[test]
     fn a_lost_update_is_lost_in_every_legal_order(moves in moves(22)) {
         let s = random(&moves);
@@ -459,7 +461,8 @@ proptest! {
         }
     }
 
-    /// The definition of a discarded conflict, word by word.
+    /// Compares the checker with a literal implementation of the definition of a discarded
+    /// conflict.
     #[test]
     fn discarded_conflicts_are_found_as_defined(moves in moves(40), end in 0..6_usize) {
         let s = random(&moves);
@@ -488,8 +491,8 @@ proptest! {
         prop_assert_eq!(found, lost);
     }
 
-    /// Who applies all updates at one moment each, in one order, resurrects nothing; and with the delete taken out of
-    /// what it holds, it does.
+    /// A store that applies all updates atomically in a single order never resurrects a value. If
+    /// the delete is omitted from the store's final contents, the value is resurrected.
     #[test]
     fn one_order_resurrects_nothing(deletes in prop::collection::vec(any::<bool>(), 1..12)) {
         let mut s = Sketch::new();

@@ -1,4 +1,4 @@
-//! Cores, compared with an oracle.
+//! Tests that check each minimised `Core` against an oracle.
 
 use seedbed_sim::Instant;
 
@@ -21,7 +21,8 @@ fn core(history: &History, setting: &Setting) -> Option<Core> {
     minimise(&question, judge, &all)
 }
 
-/// All lists of roles in which `kept` are kept, updates have one of `roles`, and everything else is gone.
+/// Returns all role assignments in which the operations in `kept` are `Kept`, every other update
+/// has one of `roles`, and all remaining operations are `Gone`.
 fn put_back(history: &History, kept: &[OperationId], roles: [Role; 2]) -> Vec<Vec<Role>> {
     let mut lists = vec![Vec::new()];
     for operation in history.operations() {
@@ -42,7 +43,8 @@ fn put_back(history: &History, kept: &[OperationId], roles: [Role; 2]) -> Vec<Ve
     lists
 }
 
-/// Calls `see` with violated histories and their cores, of each model and order.
+/// For each model and order, calls `see` with histories that violate the guarantee and with the
+/// `Core` of each history.
 fn for_each_core(mut see: impl FnMut(&History, &Setting, &Core)) {
     for model in models::all() {
         for order in [Order::RealTime, Order::Session] {
@@ -142,7 +144,7 @@ fn what_is_named_as_legal_is_legal() {
                 Order::RealTime => lists
                     .iter()
                     .any(|roles| is_explained(&other, setting, roles)),
-                // Later lines may explain what was read.
+                // Later operations may explain what was read.
                 Order::Session => true,
             };
             assert!(of_later, "{value:?} in {core:?}");
@@ -152,8 +154,9 @@ fn what_is_named_as_legal_is_legal() {
     assert!(named > 300, "{named}");
 }
 
-/// What a read proves with other keys' operations has to be tried with these, too. Found in the scenario of an answer that shows before the
-/// whole question: the reader "could have returned nothing".
+/// Checks that alternative results are also tested against the other keys' operations that prove
+/// the violation. In the scenario where an answer appears before the whole question, the report
+/// must not claim that the reader "could have returned nothing".
 #[test]
 fn what_another_key_forbids_is_not_named_as_legal() {
     let mut s = Sketch::new();

@@ -1,4 +1,5 @@
-//! A delete makes every read of nothing ambiguous. An early violation must still be cheap to find and to explain.
+//! Tests of histories with deletes, which make every read of an absent value ambiguous. An early
+//! violation must still be cheap to find and explain.
 
 use seedbed_sim::Instant;
 
@@ -8,7 +9,8 @@ use crate::checkers::{Finding, Question, Setting, guarantee, sequential};
 use crate::history::sketch::{Sketch, write};
 use crate::history::{Function, History};
 
-/// Twelve sessions on one log. One operation in fifty is a delete, and a read lags by up to 40 updates.
+/// Returns a history of twelve sessions that share one log. One operation in fifty is a delete, and
+/// reads lag by up to 40 updates.
 fn lagging_reads(seed: u64, operations: u64, keys: u64) -> History {
     let mut sketch = Sketch::new();
     let mut log: Vec<(u64, Option<String>)> = Vec::new();

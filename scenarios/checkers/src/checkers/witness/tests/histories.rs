@@ -1,10 +1,10 @@
-//! Small histories that nobody thought of.
+//! Small random histories.
 
 use crate::checkers::Model;
 use crate::history::sketch::Sketch;
 use crate::history::{Completion, Function, History, OperationId, Value};
 
-/// Draws, the same on every platform.
+/// A random number generator that gives the same results on every platform.
 #[derive(Debug)]
 pub(super) struct Draws(u64);
 
@@ -13,7 +13,7 @@ impl Draws {
         Self(seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) | 1)
     }
 
-    /// A number below `count`.
+    /// Returns a number below `count`.
     pub(super) fn below(&mut self, count: u64) -> u64 {
         self.0 ^= self.0 << 13;
         self.0 ^= self.0 >> 7;
@@ -22,7 +22,8 @@ impl Draws {
     }
 }
 
-/// So many operations of a few processes, most of which end, with answers out of the blue.
+/// Returns a history of `operations` operations from a few processes. Most operations complete, and
+/// their results are random.
 pub(super) fn random(seed: u64, model: Model, operations: u32) -> History {
     let mut draws = Draws::new(seed);
     let mut sketch = Sketch::new();

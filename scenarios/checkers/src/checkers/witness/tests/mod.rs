@@ -1,5 +1,5 @@
-//! Witnesses are judged: by an oracle that puts back what they omit in every way, by mutated histories whose culprit is
-//! known, and by reading them.
+//! Tests of witnesses. They use an oracle that restores the omitted operations in every possible
+//! way, mutated histories with a known culprit, and checks on the text of violation reports.
 
 mod cores;
 mod deletes;

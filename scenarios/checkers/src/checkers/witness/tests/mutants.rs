@@ -1,4 +1,5 @@
-//! Mutated histories: one answer is made wrong, and it has to be the culprit.
+//! Tests with mutated histories, in which one result is made wrong and must be identified as the
+//! culprit.
 
 use seedbed_sim::Instant;
 
@@ -10,13 +11,13 @@ use crate::history::{Completion, Function, History, OperationId, Source, Value};
 use super::histories::Draws;
 use super::oracle::{judge, setting};
 
-/// A history of a register that works: what is open takes effect at some moment before it ends. Each value is written
-/// once.
+/// Returns a valid register history, in which each operation takes effect at some moment before it
+/// ends. Each value is written once.
 fn legal(seed: u64, operations: u32, processes: u32) -> Sketch {
     let mut draws = Draws::new(seed);
     let mut sketch = Sketch::new();
     let mut value = None;
-    // What is open: whether it has taken effect, and what it then returns.
+    // Each open operation is stored with its result, once it has taken effect.
     let mut open: Vec<(OperationId, Option<Option<Value>>)> = Vec::new();
     let mut begun = 0;
     while begun < operations || !open.is_empty() {
@@ -55,12 +56,12 @@ fn legal(seed: u64, operations: u32, processes: u32) -> Sketch {
     sketch
 }
 
-/// The history with another answer of one read.
+/// Returns the history with the result of one read replaced by `value`.
 fn with_answer(history: &History, read: OperationId, value: &Value) -> History {
     let mut other = history.clone();
     let end = history.completed(read).expect("it ended");
     other.cut(end.0 as usize);
-    // What came later is played again.
+    // Replay the events that came later.
     for place in end.0..history.len() as u32 {
         match history
             .event(crate::history::Place(place))
@@ -92,7 +93,8 @@ fn with_answer(history: &History, read: OperationId, value: &Value) -> History {
     other
 }
 
-/// A read that began after two writes had followed each other, and the value of the first of them.
+/// Finds a read that began after two consecutive writes, and returns it with the first write's
+/// value.
 fn stale(history: &History, reads_from: usize) -> Option<(OperationId, Value)> {
     let ok_writes = || history.operations().filter(|o| o.is_ok() && o.is_update());
     let reads = history.operations().filter(|o| o.is_ok() && !o.is_update());
@@ -157,10 +159,12 @@ fn a_planted_value_from_nowhere_is_the_culprit() {
     }
 }
 
-/// A judge that sees only values that were surely replaced, in one pass: for histories that no oracle can judge.
+/// A single-pass checker that detects only reads of values that had definitely been replaced. It is
+/// for histories that are too large for the oracle.
 fn stale_judge(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
-    // Of the writes that have ended by a place: the one that began last, by the order of their ends.
+    // For each position at which a write ends, this holds the most recently invoked of the writes
+    // completed so far.
     let mut newest: Vec<(crate::history::Place, OperationId)> = Vec::new();
     let mut writes: Vec<OperationId> = history
         .operations()
@@ -204,7 +208,8 @@ fn a_hundred_thousand_operations_cost_some_looks_at_them() {
     let (read, old) = stale(&sketch.history, 40_000).expect("a late read");
     let history = with_answer(&sketch.history, read, &old);
     let events = history.len() as u64;
-    // The judge names the culprit: one look at all before it, and one for what it could have returned.
+    // The checker names the culprit, so one pass covers the earlier operations and another finds
+    // what the culprit could have returned.
     let setting = setting(Model::Register, Order::RealTime);
     let question = Question {
         history: &history,

@@ -1,27 +1,28 @@
-//! An oracle that tries all orders, and a judge made of it.
+//! An oracle that tries all orders, and a checker built on it.
 //!
-//! It shares nothing with the search for cores: no sub-history is made, no update is left out as irrelevant.
+//! The oracle shares no code with the search for a `Core`. It does not build sub-histories or omit
+//! any updates as irrelevant.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::checkers::{Finding, Model, Order, Question, Ruling, Setting, Unsupported, Witness};
 use crate::history::{Completion, Function, History, KeyId, Operation, OperationId, Value};
 
-/// How an operation takes part.
+/// The role of an operation in the oracle's search.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Role {
-    /// It happened as the history says.
+    /// The operation happened as the history records.
     Kept,
-    /// It took effect at its real time; what it returned is not believed.
+    /// The operation took effect at its real time, but its result is ignored.
     PutBack,
-    /// It takes effect at any time from its invocation on, in a session of its own.
+    /// The operation takes effect at any time after its invocation, in a session of its own.
     AtAnyTime,
-    /// It never happened.
+    /// The operation never happened.
     Gone,
 }
 
-/// Whether some order explains a history in which each operation has a role. What is kept and not known to have happened
-/// may have happened or not.
+/// Returns whether some order explains the history, given each operation's role. A kept operation
+/// with an unknown outcome is optional.
 pub(super) fn is_explained(history: &History, setting: &Setting, roles: &[Role]) -> bool {
     let all: Vec<&Operation> = history.operations().collect();
     let mut search = Search {
@@ -43,7 +44,8 @@ struct Search<'a> {
 }
 
 impl Search<'_> {
-    /// Whether what is not `done` yet can follow a state.
+    /// Returns whether the operations that are not in `done` can be ordered validly, starting from
+    /// `state`.
     fn goes_on(&mut self, done: u64, state: &BTreeMap<KeyId, Option<Value>>) -> bool {
         let must = |o: &&&Operation| match self.roles[o.id.index()] {
             Role::Kept => o.is_ok(),
@@ -83,14 +85,14 @@ impl Search<'_> {
         false
     }
 
-    /// Whether one operation has to come before another.
+    /// Returns whether `one` must come before `other`.
     fn precedes(&self, one: &Operation, other: &Operation) -> bool {
         let (role, later) = (self.roles[one.id.index()], self.roles[other.id.index()]);
         if !matches!(role, Role::Kept | Role::PutBack) || !one.is_ok() {
             return false;
         }
         let ended = self.history.completed(one.id) < Some(self.history.invoked(other.id));
-        // Who holds a lock has to release it, so that such an operation stays in its session.
+        // A lock operation stays in its session, because only the holder can release a lock.
         let is_of_lock = matches!(other.function, Function::Acquire | Function::Release);
         let is_free = later == Role::AtAnyTime && !is_of_lock;
         let in_session = one.session == other.session && !is_free;
@@ -102,7 +104,8 @@ fn is_in(done: u64, id: OperationId) -> bool {
     done & (1 << id.0) != 0
 }
 
-/// What may become of a value; nothing when the operation can't have happened so.
+/// Returns the possible values after an operation. The list is empty if the operation cannot have
+/// happened in this state.
 fn steps(
     model: Model,
     value: Option<Value>,
@@ -126,7 +129,8 @@ fn steps(
     .collect()
 }
 
-/// What becomes of a value; `None` when the operation can't have happened so.
+/// Returns the value after an operation, or `None` if the operation cannot have happened in this
+/// state.
 fn step(value: Option<Value>, operation: &Operation, is_kept: bool) -> Option<Option<Value>> {
     let returned = match operation.completion() {
         Some(Completion::Ok(returned)) if is_kept => Some(returned.clone()),
@@ -201,7 +205,8 @@ fn step(value: Option<Value>, operation: &Operation, is_kept: bool) -> Option<Op
     is_right.then_some(after)
 }
 
-/// A judge of small histories: linearizable in real time, sequential in the order of sessions.
+/// Checks a small history for linearizability under real-time order, or for sequential consistency
+/// under session order.
 pub(super) fn judge(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     let history = question.history;
     let roles = vec![Role::Kept; history.operation_count()];
@@ -213,7 +218,7 @@ pub(super) fn judge(question: &Question<'_>) -> Result<Ruling, Unsupported> {
     Ok(Ruling::from_witnesses(vec![witness], 1))
 }
 
-/// Whether the judge finds something.
+/// Returns whether the checker finds a violation.
 pub(super) fn is_violated(history: &History, setting: &Setting) -> bool {
     let question = Question {
         history,
@@ -225,7 +230,7 @@ pub(super) fn is_violated(history: &History, setting: &Setting) -> bool {
     matches!(ruling.finding, Finding::Violated { .. })
 }
 
-/// The setting of a model.
+/// Returns the setting for a model and an order.
 pub(super) fn setting(model: Model, order: Order) -> Setting {
     Setting {
         model,

@@ -1,4 +1,4 @@
-//! Stories, read.
+//! Tests of the text of violation reports.
 
 use seedbed_sim::Instant;
 
