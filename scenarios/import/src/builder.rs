@@ -1,4 +1,5 @@
-//! What all formats share: events become a history, as long as they fit what came before.
+//! The history builder that all formats share. It checks that each event is consistent with the
+//! earlier ones.
 
 use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
@@ -15,24 +16,24 @@ use super::event::{Event, Kind, Name, Part, Wrong};
 use super::ignored::IgnoredFields;
 use super::{Add, Conventions, FaultMark, Format, Imported, functions};
 
-/// The reason for a failure or an unknown outcome if the file gives none.
+/// The default reason for a failure or an unknown outcome, used if the file gives none.
 const NO_REASON: &str = "no reason given";
 
-/// What an end says besides its outcome has to fit what the beginning said, or not.
+/// Whether the value in a completion must match the value in its invocation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Ends {
-    /// What was written stands there again, or nothing does.
+    /// A completion either repeats the written value or has no value.
     Repeat,
-    /// Tools put all kinds of things there.
+    /// A completion's value is not checked, because tools put arbitrary data there.
     SayAnything,
 }
 
-/// What is kept of a process.
+/// The state of one process.
 #[derive(Debug)]
 struct Thread {
     number: i64,
     open: Option<(OperationId, usize)>,
-    /// The line of its info.
+    /// The line number of the process's `info` event, if there has been one.
     lost: Option<usize>,
 }
 
@@ -43,7 +44,7 @@ enum SessionName {
     Text(Arc<str>),
 }
 
-/// Builds a history from events.
+/// A builder that turns events into a history.
 #[derive(Debug)]
 pub(super) struct Builder {
     history: History,
@@ -51,7 +52,7 @@ pub(super) struct Builder {
     ends: Ends,
     lines: Vec<u64>,
     faults: Vec<FaultMark>,
-    /// From a process of the file to its thread.
+    /// Maps each process number in the file to its thread.
     processes: BTreeMap<i64, u32>,
     threads: Vec<Thread>,
     sessions: BTreeMap<SessionName, SessionId>,
@@ -59,9 +60,9 @@ pub(super) struct Builder {
     nodes: BTreeSet<Arc<str>>,
     load: Arc<str>,
     no_key: Arc<str>,
-    /// Whether keys are numbers, and the line that said so.
+    /// Whether keys are numbers, and the line that established this.
     keys_are_numbers: Option<(bool, usize)>,
-    /// Whether events have times, and the line that said so.
+    /// Whether events have times, and the line that established this.
     timed: Option<(bool, usize)>,
     now: u64,
     index: Option<u64>,
@@ -106,7 +107,8 @@ impl Builder {
         }
     }
 
-    /// Gives back all events with their lines, as if it had never taken them. The marks of faults stay.
+    /// Removes and returns all events with their line numbers, resetting the builder. Fault marks
+    /// are kept.
     pub(super) fn take_back(&mut self) -> Vec<(Event<'static>, usize)> {
         let mut before = Self::new(self.add, self.ends);
         before.faults = std::mem::take(&mut self.faults);
@@ -189,22 +191,22 @@ impl Builder {
         }
     }
 
-    /// How many events there are.
+    /// Returns the number of events.
     pub(super) fn len(&self) -> usize {
         self.history.len()
     }
 
-    /// A compare-and-set has failed since its key held something else than it expected.
+    /// Records that a compare-and-set failed because its key did not hold the expected value.
     pub(super) fn note_mismatch(&mut self, id: OperationId) {
         self.history.note_mismatch(id);
     }
 
-    /// When the last event was.
+    /// Returns the time of the last event.
     pub(super) fn now(&self) -> u64 {
         self.now
     }
 
-    /// A line about the system's faults.
+    /// Records a line that describes a fault.
     pub(super) fn fault(&mut self, line: usize, time: Option<u64>, what: String) {
         let is_timed = self.timed.is_some_and(|(timed, _)| timed);
         let at = match time {
@@ -220,7 +222,7 @@ impl Builder {
         });
     }
 
-    /// Puts the marks of faults between the events by their times.
+    /// Positions the fault marks among the events according to their times.
     pub(super) fn place_faults(&mut self) {
         let history = &self.history;
         let times: Vec<Instant> = (0..history.end().0)
@@ -240,7 +242,7 @@ impl Builder {
         }
     }
 
-    /// What is wrong with an event whatever stands around it.
+    /// Checks an event for errors that do not depend on other events.
     pub(super) fn check_alone(&self, event: &Event<'_>) -> Result<(), Wrong> {
         functions::refuse_transaction(event)?;
         match (&event.function, event.kind) {
@@ -251,7 +253,7 @@ impl Builder {
         }
     }
 
-    /// The next event. Nothing has changed where it does not fit.
+    /// Adds the next event. If the event is invalid, the builder is unchanged.
     pub(super) fn take(&mut self, event: &Event<'_>, line: usize) -> Result<OperationId, Wrong> {
         if self.lines.len() >= (u32::MAX - 2) as usize {
             return Err(Wrong::new(Part::Whole, "the history is too long")
@@ -397,7 +399,7 @@ impl Builder {
         Ok(id)
     }
 
-    /// An end speaks of the operation that is open.
+    /// Checks that a completion matches the open operation.
     fn check_same(
         &mut self,
         event: &Event<'_>,
@@ -471,7 +473,7 @@ impl Builder {
         let Some(key) = &event.key else {
             return Ok(self.no_key.clone());
         };
-        // 7 and "7" would be one name.
+        // Keys must all have the same type, because 7 and "7" would otherwise be the same name.
         let is_number = matches!(key, Name::Number(_));
         let (numbers, since) = *self.keys_are_numbers.get_or_insert((is_number, line));
         if is_number != numbers {
@@ -540,14 +542,15 @@ impl Builder {
     }
 }
 
-/// The mistake of an event without a time where line `since` has one.
+/// Returns the error for an event that has no time, although the event on line `since` has one.
 pub(super) fn without_time(since: usize) -> Wrong {
     Wrong::new(Part::Whole, "the event has no `time`").expected(format!(
         "a time on all events, as on line {since}, or on none"
     ))
 }
 
-/// Whoever means nothing says so: the answer may stand under another name.
+/// Returns the error for a completion without a `value` field. An empty result must be an explicit
+/// null, because a missing field could mean that the result is stored under another name.
 fn without_answer(function: &Function) -> Wrong {
     let name = function.name();
     Wrong::new(

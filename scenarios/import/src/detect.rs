@@ -1,11 +1,11 @@
-//! Which format a file has, and how it is to be cut, by how it begins.
+//! Detects a file's format, and how to split it, from its first bytes.
 //!
 //! ```text
-//! {"process": …            JSON: an event of the native format on each line, or its header …
-//! {"client": … "call": …   … unless the first object has a `call` or an `input`: then it is Porcupine's
-//! [{"process": …           events in a JSON list, or one after the other over several lines
+//! {"process": …            JSON: one native event on each line, or the header …
+//! {"client": … "call": …   … unless the first object has a `call` or an `input`, which means Porcupine
+//! [{"process": …           events in a JSON list, or consecutive objects that span several lines
 //! [{"client": …            Porcupine's operations in a JSON list
-//! {:process …              EDN: Jepsen's; so are [{: and #jepsen.history.Op{:, also behind comments, ;
+//! {:process …              Jepsen's EDN; so are [{: and #jepsen.history.Op{:, even after ; comments
 //! 0  :invoke  :read  nil   Jepsen's `history.txt`
 //! ```
 
@@ -14,29 +14,30 @@ use seedbed_text::diagnostic::{Origin, Problem};
 use super::json::Json;
 use super::{Format, Mistake};
 
-/// If nothing is known after so many bytes, the file is something else.
+/// The number of bytes after which detection gives up.
 const LOOKED_AT_BYTES_MAX: usize = 1 << 20;
 
-/// Whether more bytes may come.
+/// Whether more bytes may follow.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum End {
     NotYet,
     Here,
 }
 
-/// How a file is cut into events or operations.
+/// The way in which a file is split into events or operations.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Cut {
-    /// One on each line.
+    /// Each line holds one event or operation.
     Lines,
-    /// By brackets.
+    /// Events or operations are delimited by brackets.
     Forms,
 }
 
-/// A format, and how the file is cut.
+/// A file's format and the way in which it is split.
 pub(super) type Shape = (Format, Cut);
 
-/// The shape, or `None` where more has to be seen. `known` is the format, where somebody said it.
+/// Detects the format and layout of a file, or returns `None` if more bytes are needed. `known` is
+/// the format, if it was specified.
 pub(super) fn shape(
     seen: &[u8],
     known: Option<Format>,
@@ -49,7 +50,7 @@ pub(super) fn shape(
         return match known {
             _ if may_grow => Ok(None),
             Some(format) => Ok(Some((format, Cut::Forms))),
-            // Comments, and nothing else.
+            // The file contains only comments.
             None if !is_blank => Ok(Some((Format::Jepsen, Cut::Forms))),
             None => Err(Mistake::new(empty(), "", Origin::START)),
         };
@@ -68,7 +69,7 @@ pub(super) fn shape(
         (None, b'{') => Ok(of_map(rest, may_grow)),
         (None, b'[') => Ok(of_list(&rest[1..], may_grow)),
         (None, _) => match first_line(rest) {
-            // All of it is shown.
+            // Wait for the whole first line, so that an error can show all of it.
             None if may_grow => Ok(None),
             line if is_row(line.unwrap_or(rest)) => Ok(Some((Format::Jepsen, Cut::Lines))),
             _ => Err(stranger(seen)),
@@ -76,7 +77,7 @@ pub(super) fn shape(
     }
 }
 
-/// Where the first byte stands that is no blank and in no comment of EDN's.
+/// Returns the offset of the first byte that is neither whitespace nor part of an EDN comment.
 fn first_significant(seen: &[u8]) -> usize {
     let mut at = 0;
     loop {
@@ -97,12 +98,13 @@ fn first_line(text: &[u8]) -> Option<&[u8]> {
     Some(&text[..end])
 }
 
-/// Whether a line is one of Jepsen's `history.txt`: `0  :invoke  :read  nil`.
+/// Returns whether a line is a row of Jepsen's `history.txt`, such as `0  :invoke  :read  nil`.
 fn is_row(line: &[u8]) -> bool {
     rows(line).next() == Some(true)
 }
 
-/// Whether a line is meant as a row, even if its type is misspelt or cut off: it begins with a process and a keyword.
+/// Returns whether a line appears to be a row of Jepsen's `history.txt`, even if its type is
+/// misspelt or truncated. Such a line begins with a process and a keyword.
 pub(super) fn resembles_row(line: &str) -> bool {
     let mut words = line.split_ascii_whitespace();
     let process = words.next().is_some_and(|word| is_process(word.as_bytes()));
@@ -113,12 +115,13 @@ fn is_process(word: &[u8]) -> bool {
     word == b":nemesis" || word.iter().all(u8::is_ascii_digit)
 }
 
-/// Whether another row begins somewhere in what should be the end of one.
+/// Returns whether the trailing text of a row contains the start of another row.
 pub(super) fn holds_row(text: &str) -> bool {
     rows(text.as_bytes()).any(|begins| begins)
 }
 
-/// For each word whether a row begins there: with a process and a type.
+/// Yields, for each word, whether it starts a row. A row starts with a process followed by an event
+/// type.
 fn rows(text: &[u8]) -> impl Iterator<Item = bool> {
     let words = || {
         text.split(u8::is_ascii_whitespace)
@@ -129,7 +132,7 @@ fn rows(text: &[u8]) -> impl Iterator<Item = bool> {
     pairs.map(move |(first, second)| is_process(first) && is_type(second))
 }
 
-/// What begins with `{`.
+/// Detects the format and layout of a text that begins with `{`.
 fn of_map(text: &[u8], may_grow: bool) -> Option<Shape> {
     let second = text[1..].iter().find(|byte| !byte.is_ascii_whitespace());
     match second {
@@ -139,21 +142,22 @@ fn of_map(text: &[u8], may_grow: bool) -> Option<Shape> {
     }
 }
 
-/// What stands in a list.
+/// Detects the format and layout of a text from the contents of its outer list.
 fn of_list(inside: &[u8], may_grow: bool) -> Option<Shape> {
     let start = first_significant(inside);
     let shape = match inside.get(start) {
         None if may_grow => return None,
         Some(b'#' | b'(') => (Format::Jepsen, Cut::Forms),
         Some(b'{') => of_map(&inside[start..], may_grow)?,
-        // Whoever says what is wrong with it.
+        // For anything else, choose a reader that can report the problem.
         _ if inside.trim_ascii_start().starts_with(b";") => (Format::Jepsen, Cut::Forms),
         _ => (Format::Porcupine, Cut::Forms),
     };
     Some((shape.0, Cut::Forms))
 }
 
-/// What the first object says, which may be the first line or go over many.
+/// Detects the format and layout of a text from its first JSON object, which may span one line or
+/// several.
 fn of_object(text: &[u8], may_grow: bool) -> Option<Shape> {
     let mut objects = serde_json::Deserializer::from_slice(text).into_iter::<Json<'_>>();
     let fields = match objects.next() {
@@ -174,7 +178,7 @@ fn of_object(text: &[u8], may_grow: bool) -> Option<Shape> {
     })
 }
 
-/// The problem of a file that holds nothing.
+/// Returns the error for an empty file.
 pub(super) fn empty() -> Problem {
     Problem::new(0..0, "the file contains no operations")
         .expected("a history: at least one operation")

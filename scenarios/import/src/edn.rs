@@ -1,9 +1,12 @@
-//! EDN, the notation of Clojure's data, as far as histories need it, with the place of everything in the text.
+//! A parser for the subset of EDN, Clojure's data notation, that histories need. It records the
+//! position of every element.
 //!
-//! Written here since the crates that read EDN keep no places, or only behind an unstable feature, and bring numbers of
-//! any length with them. Understood: nil, truths, whole numbers, texts, characters, keywords, symbols, vectors, lists, sets,
-//! maps, comments, discards (`#_`) and tags, which are passed over. Numbers that are no value (fractions, `##NaN`, more than
-//! 64 bits) are noted as such. See <https://github.com/edn-format/edn>.
+//! The existing EDN crates either record no positions or do so only behind an unstable feature, and
+//! they depend on arbitrary-precision numbers. This parser supports nil, booleans, integers,
+//! strings, characters, keywords, symbols, vectors, lists, sets, maps, comments and discards
+//! (`#_`). It also accepts tags, but skips them. Numbers that cannot be represented as values, such
+//! as fractions, `##NaN` and integers of more than 64 bits, are marked as such. See
+//! <https://github.com/edn-format/edn>.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -11,7 +14,7 @@ use std::ops::Range;
 use seedbed_checkers::history::Value;
 use seedbed_text::diagnostic::Problem;
 
-/// Data with its place in the text.
+/// An EDN element with its position in the text.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) struct Node<'a> {
     pub(super) span: Range<usize>,
@@ -23,10 +26,10 @@ pub(super) enum Data<'a> {
     Nil,
     Bool(bool),
     Int(i64),
-    /// A number that is no [`Value`].
+    /// A number that cannot be represented as a [`Value`].
     Number,
     Text(Cow<'a, str>),
-    /// Without its colon.
+    /// A keyword, without its leading colon.
     Keyword(&'a str),
     Symbol(&'a str),
     /// A vector or a list.
@@ -35,10 +38,10 @@ pub(super) enum Data<'a> {
     Map(Vec<(Node<'a>, Node<'a>)>),
 }
 
-/// Brackets inside brackets, at the most.
+/// The maximum nesting depth of brackets.
 const DEPTH_MAX: usize = 128;
 
-/// Reads the first `count` pieces of data, as far as there are so many, and says where the rest begins.
+/// Parses up to `count` elements, and returns them with the offset of the remaining text.
 pub(super) fn parse_some(text: &str, count: usize) -> Result<(Vec<Node<'_>>, usize), Problem> {
     let mut parser = Parser { text, at: 0 };
     let mut nodes = Vec::with_capacity(count);
@@ -52,7 +55,7 @@ pub(super) fn parse_some(text: &str, count: usize) -> Result<(Vec<Node<'_>>, usi
     Ok((nodes, parser.at))
 }
 
-/// Reads one piece of data, and nothing after it.
+/// Parses a text that contains exactly one element.
 pub(super) fn parse(text: &str) -> Result<Node<'_>, Problem> {
     let mut parser = Parser { text, at: 0 };
     let node = parser.node(0)?;
@@ -68,7 +71,7 @@ pub(super) fn parse(text: &str) -> Result<Node<'_>, Problem> {
 }
 
 impl Data<'_> {
-    /// What it is, for messages.
+    /// Returns a description of the element's type, for error messages.
     pub(super) fn kind(&self) -> &'static str {
         match self {
             Self::Nil => "nil",
@@ -84,7 +87,8 @@ impl Data<'_> {
         }
     }
 
-    /// As a value: keywords and symbols as their names, sets as sorted lists; `None` where something in it is none.
+    /// Converts the element to a value, or returns `None` if any part of it cannot be converted.
+    /// Keywords and symbols become their names, and sets become sorted lists.
     pub(super) fn to_value(&self) -> Option<Value> {
         let list = |nodes: &[Node<'_>]| {
             nodes
@@ -193,7 +197,7 @@ impl<'a> Parser<'a> {
         })
     }
 
-    /// What stands between brackets, of which the first comes next.
+    /// Parses the elements between a pair of brackets, starting at the opening bracket.
     fn list(&mut self, end: u8, depth: usize) -> Result<Vec<Node<'a>>, Problem> {
         self.at += 1;
         let mut nodes = Vec::new();
@@ -258,7 +262,8 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// The character that the escape at `at` stands for, and where the escape ends.
+    /// Returns the character that the escape sequence at `at` represents, and the offset at which
+    /// the sequence ends.
     fn escape(&self, at: usize) -> Result<(char, usize), Problem> {
         let Some(kind) = self.text[at + 1..].chars().next() else {
             return Err(self.cut_off());
@@ -281,7 +286,7 @@ impl<'a> Parser<'a> {
         Ok((char, end))
     }
 
-    /// The character of `\u0041`, or of two such escapes that are a surrogate pair.
+    /// Parses an escape such as `\u0041`, or two such escapes that form a surrogate pair.
     fn unicode(&self, at: usize) -> Result<(char, usize), Problem> {
         let unit = |at: usize| {
             let digits = self.text.get(at..at + 6)?.strip_prefix("\\u")?;
@@ -304,7 +309,7 @@ impl<'a> Parser<'a> {
         }
     }
 
-    /// The character of up to three octal digits.
+    /// Parses a character given by up to three octal digits.
     fn octal(&self, digits: usize, start: usize) -> Result<(char, usize), Problem> {
         let rest = &self.text.as_bytes()[digits..];
         let count = rest
@@ -321,7 +326,7 @@ impl<'a> Parser<'a> {
             })
     }
 
-    /// `\a`, `\newline`, `\u0041`, as a text.
+    /// Parses a character literal, such as `\a`, `\newline` or `\u0041`, as a string.
     fn character(&mut self) -> Result<Data<'a>, Problem> {
         let start = self.at;
         let Some(first) = self.text[start + 1..].chars().next() else {
@@ -349,7 +354,7 @@ impl<'a> Parser<'a> {
         Ok(Data::Text(Cow::Owned(char.to_string())))
     }
 
-    /// Up to what ends a number or a name.
+    /// Consumes the text up to the delimiter that ends a number or a name.
     fn token(&mut self) -> &'a str {
         let rest = &self.text[self.at..];
         let ends = |c: char| c.is_whitespace() || ",;\"()[]{}\\".contains(c);

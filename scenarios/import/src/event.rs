@@ -1,4 +1,4 @@
-//! An event of whatever format, and what may be wrong with it.
+//! A format-independent event, and the errors that it can have.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -6,7 +6,7 @@ use std::ops::Range;
 use seedbed_checkers::history::Value;
 use seedbed_text::diagnostic::Problem;
 
-/// The part of an event that is wrong.
+/// The part of an event that an error refers to.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Part {
     Process,
@@ -17,18 +17,19 @@ pub(super) enum Part {
     Time,
     Index,
     Session,
-    /// All of it.
+    /// The whole event.
     Whole,
 }
 
-/// What is wrong with an event; the format knows where its parts stand.
+/// An error in an event. The reader for the file's format maps the invalid `Part` to a position in
+/// the file.
 #[derive(Debug)]
 pub(super) struct Wrong {
     pub(super) part: Part,
     pub(super) message: String,
     pub(super) expected: Option<String>,
     pub(super) help: Option<String>,
-    /// Whether nothing is wrong if the lines have only changed places.
+    /// Whether the error could be explained by lines being out of order.
     pub(super) is_about_order: bool,
 }
 
@@ -58,7 +59,7 @@ impl Wrong {
         self
     }
 
-    /// As a problem at the place of the wrong part.
+    /// Converts the error to a problem at `span`, the position of the invalid part.
     pub(super) fn at(self, span: Range<usize>) -> Problem {
         let mut problem = Problem::new(span, self.message);
         if let Some(expected) = self.expected {
@@ -71,7 +72,7 @@ impl Wrong {
     }
 }
 
-/// A name, or a number in the place of one.
+/// A name, which may be a string or a number.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Name<'a> {
     Number(i64),
@@ -94,7 +95,7 @@ impl Name<'_> {
     }
 }
 
-/// What an event is.
+/// The type of an event.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Kind {
     Invoke,
@@ -117,17 +118,17 @@ impl Kind {
     }
 }
 
-/// One event, in whatever format.
+/// An event, independent of the file format.
 #[derive(Debug)]
 pub(super) struct Event<'a> {
     pub(super) process: i64,
     pub(super) kind: Kind,
-    /// Needed on an invocation only.
+    /// The function's name, which is required only on an invocation.
     pub(super) function: Option<Cow<'a, str>>,
     pub(super) key: Option<Name<'a>>,
-    /// Null is `None`.
+    /// The value, or `None` if it is null or missing.
     pub(super) value: Option<Value>,
-    /// Whether it says anything of a value, if only that it is null.
+    /// Whether the event has a value field, even if it is null.
     pub(super) has_value: bool,
     pub(super) time: Option<u64>,
     pub(super) index: Option<u64>,

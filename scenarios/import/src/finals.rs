@@ -1,7 +1,8 @@
-//! What the replicas hold in the end, as a file: `{"schema":1,"replicas":[{"name":"n1","contents":{"x":1}}]}`.
+//! Reads the final contents of the replicas from a file such as
+//! `{"schema":1,"replicas":[{"name":"n1","contents":{"x":1}}]}`.
 //!
-//! A key that a replica does not hold is left out; a value of null says the same. The history's empty key, of a file that
-//! names no keys, is `""` here too.
+//! A key that a replica does not hold is either omitted or null. If the history does not name any
+//! keys, its single implicit key is written as `""` in this file too.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -36,10 +37,10 @@ struct Replica {
 #[derive(Debug)]
 struct Contents(BTreeMap<Arc<str>, Value>);
 
-/// Reads what the replicas hold in the end. `file` is what messages call it.
+/// Reads the final contents of the replicas. `file` is the file name to use in messages.
 ///
 /// # Errors
-/// With the first thing that is wrong with it.
+/// Returns the first error in the file.
 pub fn read_finals(file: &str, bytes: &[u8]) -> Result<FinalState, ImportError> {
     let text = encoding::decode(file, bytes)?;
     let told = |problem: Problem| Box::new(problem.locate_in(file, &text, Origin::START));
@@ -85,7 +86,7 @@ pub fn read_finals(file: &str, bytes: &[u8]) -> Result<FinalState, ImportError> 
     })
 }
 
-/// What serde says, with the nearest of the names that it expected.
+/// Converts a serde error to a problem, suggesting the closest expected field name.
 fn wrong(error: &serde_json::Error, text: &str) -> Problem {
     let problem = syntax_problem(error, text);
     let message = error.to_string();

@@ -1,8 +1,10 @@
-//! A text cut into its operations: the maps at its top, each alone or in one list, in whatever pieces its bytes come.
+//! Splits a text, which may arrive in chunks of any size, into operations. The operations are the
+//! text's top-level maps, which either stand alone or are enclosed in one list.
 //!
-//! Each byte is looked at once, so that a list of any length costs no more memory than its longest operation. What stands
-//! inside an operation is not understood here, only where it ends: brackets are counted outside of texts, comments and
-//! EDN's characters (`\{`). What EDN discards (`#_`) is passed over.
+//! Each byte is examined once, so a list of any length needs no more memory than its longest
+//! operation. This module does not parse operations. It only finds where they end, by counting
+//! brackets outside strings, comments and EDN character literals (`\{`). Discarded EDN forms (`#_`)
+//! are skipped.
 
 use seedbed_text::diagnostic::{Origin, Problem};
 use seedbed_text::near::quoted;
@@ -10,14 +12,14 @@ use seedbed_text::near::quoted;
 use super::lines::as_text;
 use super::{Mistake, PIECE_BYTES_MAX};
 
-/// The language of the text.
+/// The syntax of the text.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Dialect {
     Json,
     Edn,
 }
 
-/// Gathers bytes until an operation is whole.
+/// A buffer that collects bytes until an operation is complete.
 #[derive(Debug)]
 pub(super) struct Forms {
     dialect: Dialect,
@@ -27,7 +29,7 @@ pub(super) struct Forms {
     depth: usize,
     inside: Inside,
     list: List,
-    /// How many of the next forms are discarded: `#_ #_ a b` discards both.
+    /// The number of following forms to discard. For example, `#_ #_ a b` discards both forms.
     discards: usize,
 }
 
@@ -35,17 +37,17 @@ pub(super) struct Forms {
 enum Inside {
     Plain,
     Text,
-    /// After a backslash in a text.
+    /// After a backslash in a string.
     Escape,
-    /// After EDN's backslash outside of a text.
+    /// After a backslash outside a string, which starts an EDN character literal.
     Character,
-    /// Up to the line's end.
+    /// In a comment, which lasts until the end of the line.
     Comment,
     /// After a `#` between operations.
     Hash,
-    /// The name before an operation: `#jepsen.history.Op`.
+    /// In a tag before an operation, such as `#jepsen.history.Op`.
     Tag,
-    /// A number or name that is discarded.
+    /// In a number or name that is being discarded.
     Atom,
 }
 
@@ -70,7 +72,7 @@ impl Forms {
         }
     }
 
-    /// Hands each operation that becomes whole to `take`.
+    /// Consumes bytes, and passes each completed operation to `take`.
     pub(super) fn feed(
         &mut self,
         bytes: &[u8],
@@ -87,7 +89,7 @@ impl Forms {
         Ok(())
     }
 
-    /// The text is at its end; returns where that is.
+    /// Signals the end of the text, and returns its final position.
     pub(super) fn finish(mut self) -> Result<Origin, Box<Mistake>> {
         if self.inside == Inside::Atom {
             self.end_discard();
@@ -126,7 +128,7 @@ impl Forms {
         }
     }
 
-    /// A byte inside an operation.
+    /// Handles a byte inside an operation.
     fn within(
         &mut self,
         byte: u8,
@@ -174,7 +176,7 @@ impl Forms {
         Ok(())
     }
 
-    /// A byte between operations.
+    /// Handles a byte between operations.
     fn between(&mut self, byte: u8) -> Result<(), Box<Mistake>> {
         if self.inside == Inside::Atom && is_end_of_atom(byte) {
             self.end_discard();
@@ -204,7 +206,8 @@ impl Forms {
         Ok(())
     }
 
-    /// A byte of what is discarded, if it is one: a form of any kind.
+    /// Consumes a byte if it belongs to a discarded form of any kind. Returns whether the byte was
+    /// consumed.
     fn discard(&mut self, byte: u8) -> bool {
         match (self.inside, byte) {
             (Inside::Comment, _) | (Inside::Hash, b'_') => return false,
@@ -258,7 +261,7 @@ impl Forms {
     }
 }
 
-/// Whether a byte may stand in the name of a tag.
+/// Returns whether a byte is allowed in the name of a tag.
 fn is_name(byte: u8) -> bool {
     byte.is_ascii_alphanumeric() || b"._-/".contains(&byte)
 }

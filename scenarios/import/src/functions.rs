@@ -1,4 +1,5 @@
-//! The functions of all formats, by name, and the shapes of what they carry and return.
+//! The function names used by all formats, and the expected structure of each function's arguments
+//! and results.
 
 use seedbed_checkers::history::{Function, Value};
 use seedbed_text::near::{alternatives, nearest, quoted};
@@ -13,7 +14,7 @@ const NAMES: [&str; 17] = [
     "contains", "enqueue", "dequeue", "acquire", "release", "create", "execute",
 ];
 
-/// The function of this name, with what its invocation carries; null is `None`.
+/// Returns the function with the given name and argument. A null argument is `None`.
 pub(super) fn invoked(name: &str, value: Option<&Value>, add: Add) -> Result<Function, Wrong> {
     let argument = |what: &str| {
         value.cloned().ok_or_else(|| {
@@ -22,7 +23,8 @@ pub(super) fn invoked(name: &str, value: Option<&Value>, add: Add) -> Result<Fun
         })
     };
     Ok(match name {
-        // Its value stands on its end. Some tools fill it in at the beginning too.
+        // The value that a read returns belongs in its completion event, although some tools also
+        // put it in the invocation.
         "read" | "get" => Function::Read,
         "write" | "put" => Function::Write(argument("the value to write")?),
         "delete" => Function::Delete,
@@ -51,25 +53,26 @@ pub(super) fn invoked(name: &str, value: Option<&Value>, add: Add) -> Result<Fun
     })
 }
 
-/// Whether the function of this name asks for something: its value stands on its end.
+/// Returns whether the named function has a result, which is the value of its completion.
 pub(super) fn asks(name: &str) -> bool {
     ["read", "get", "dequeue", "contains", "create", "execute"].contains(&name)
 }
 
-/// Whether the function of this name carries no value.
+/// Returns whether the named function takes no argument.
 pub(super) fn carries_nothing(name: &str) -> bool {
     ["read", "get", "dequeue", "delete", "acquire", "release"].contains(&name)
 }
 
-/// What Jepsen calls functions that are transactions.
+/// The function names that Jepsen uses for transactions.
 const TRANSACTIONS: [&str; 2] = ["txn", "transaction"];
 
-/// What a transaction is made of, by the first word of each part: `[:r 6 nil]`, `[:append 6 1]`.
+/// The names of a transaction's micro-operations. The name is the first element of a
+/// micro-operation such as `[:r 6 nil]` or `[:append 6 1]`.
 const MICRO_OPERATIONS: [&str; 9] = [
     "r", "w", "read", "write", "append", "get", "put", "add", "delete",
 ];
 
-/// Whether a value is a transaction of Jepsen's: `[[:w 7 1] [:r 6 nil]]`.
+/// Returns whether a value is a Jepsen transaction, such as `[[:w 7 1] [:r 6 nil]]`.
 pub(super) fn is_transaction(value: &Value) -> bool {
     let is_micro_operation = |part: &Value| match part.as_list() {
         Some([Value::Text(name), Value::Int(_) | Value::Text(_), _]) => {
@@ -82,7 +85,8 @@ pub(super) fn is_transaction(value: &Value) -> bool {
         .is_some_and(|parts| !parts.is_empty() && parts.iter().all(is_micro_operation))
 }
 
-/// Refuses Jepsen's transactions by their name. Taken for values of one register, healthy ones would look broken.
+/// Rejects Jepsen's transactions explicitly. If they were treated as the values of one register,
+/// correct histories would appear to have violations.
 pub(super) fn refuse_transaction(event: &Event<'_>) -> Result<(), Wrong> {
     let name = event.function.as_deref().unwrap_or_default();
     let part = if TRANSACTIONS.contains(&name) {
@@ -95,7 +99,7 @@ pub(super) fn refuse_transaction(event: &Event<'_>) -> Result<(), Wrong> {
     Err(transaction(part))
 }
 
-/// The mistake of a transaction.
+/// Returns the error for a transaction.
 pub(super) fn transaction(part: Part) -> Wrong {
     Wrong::new(
         part,
@@ -105,7 +109,7 @@ pub(super) fn transaction(part: Part) -> Wrong {
     .help("Elle checks histories of transactions: https://github.com/jepsen-io/elle")
 }
 
-/// Whether two names are those of one function.
+/// Returns whether `name` refers to `function`.
 pub(super) fn are_one(name: &str, function: &Function, add: Add) -> bool {
     match name {
         "get" => matches!(function, Function::Read),
@@ -141,7 +145,7 @@ fn compare_and_set(value: Option<&Value>) -> Result<Function, Wrong> {
     }
 }
 
-/// What an operation returned, from the value on its `ok`.
+/// Returns an operation's result, given the value in its `ok` event.
 pub(super) fn returned(function: &Function, value: Option<Value>) -> Result<Option<Value>, Wrong> {
     match function {
         Function::Read | Function::Dequeue | Function::Execute(_) => Ok(value),

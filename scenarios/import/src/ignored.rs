@@ -1,23 +1,25 @@
-//! Fields that a reader skipped. Most are harmless, but one may hold times, keys or results under another name.
+//! Records the fields that a reader skipped. Most are harmless, but a skipped field could hold
+//! times, keys or results under an unexpected name.
 
-/// No more fields than this are remembered.
+/// The maximum number of fields to record.
 const FIELDS_MAX: usize = 32;
 
-/// A field of the file that its format does not have.
+/// A field in the file that is not part of its format.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IgnoredField {
-    /// As the file spells it; a nested field follows its parent: `Output.Stale`.
+    /// The field's name as spelt in the file. A nested field is prefixed with its parent, as in
+    /// `Output.Stale`.
     pub name: String,
-    /// The first line that has it.
+    /// The first line on which the field appears.
     pub line: usize,
 }
 
-/// Ignored fields in the order of their first appearance.
+/// The ignored fields, in order of first appearance.
 #[derive(Clone, Debug, Default)]
 pub(super) struct IgnoredFields(pub(super) Vec<IgnoredField>);
 
 impl IgnoredFields {
-    /// Remembers the field whose name is `prefix` followed by `name`.
+    /// Records the field whose name is `prefix` followed by `name`.
     pub(super) fn note(&mut self, prefix: &str, name: &str, line: usize) {
         let is_known = |it: &IgnoredField| it.name.strip_prefix(prefix) == Some(name);
         if self.0.len() < FIELDS_MAX && !self.0.iter().any(is_known) {

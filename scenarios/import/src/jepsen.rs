@@ -1,19 +1,23 @@
-//! Jepsen's operations, in EDN: `{:process 0, :type :invoke, :f :read, :value nil, :time 12, :index 0}`.
+//! Reads Jepsen's operations in EDN, such as `{:process 0, :type :invoke, :f :read, :value nil,
+//! :time 12, :index 0}`.
 //!
-//! One after the other or in one vector, as records (`#jepsen.history.Op{…}`) or plain maps; or as rows of a `history.txt`,
-//! `0  :invoke  :read  nil`: process, type, function, value and error between tabs, or between blanks where somebody pasted
-//! them. The error of a row may take several lines, of which the first is kept.
+//! Operations may be consecutive or in one vector, and may be records (`#jepsen.history.Op{…}`) or
+//! plain maps. They may also be the rows of a `history.txt`, such as `0  :invoke  :read  nil`. A
+//! row has the process, type, function, value and error, separated by tabs, or by spaces if the
+//! text was pasted. A row's error may span several lines, of which only the first is kept.
 //!
-//! What differs from the native format:
-//! - **Independent keys.** Jepsen's `independent` puts the key into the value, `[k v]`, and a cas may be `[k old new]`.
-//!   [How operations begin](super::tuples) says whether a file does so; where nothing does, a vector of two is a tuple. A `:key`
-//!   of its own names the key too.
-//! - **The nemesis** is kept as [marks](super::FaultMark) and is no part of the history.
-//! - **Times** are stamped beside the order of events by older versions of Jepsen, so that one may be a little earlier than
-//!   the one before: where events have an `:index`, that is their order, and an earlier time counts as the one before. A time
-//!   of -1 is none.
-//! - **A read of nil** says nothing, as in Knossos's models.
-//! - What an end's `:value` repeats of an update is not looked at: tests put all kinds of things there.
+//! This format differs from the native format as follows:
+//! - **Independent keys.** Jepsen's `independent` puts the key in the value, as `[k v]`, and a cas
+//!   may be `[k old new]`. [The invocations](super::tuples) show whether a file does this. If they
+//!   are inconclusive, a two-element vector is treated as a tuple. A separate `:key` field can also
+//!   name the key.
+//! - **The nemesis** is recorded as [marks](super::FaultMark), and is not part of the history.
+//! - **Times.** Older versions of Jepsen record times separately from the order of events, so an
+//!   event's time may be slightly earlier than its predecessor's. If events have an `:index`, it
+//!   defines their order, and a time that goes backwards is raised to the previous event's time. A
+//!   time of -1 means that the event has no time.
+//! - **A read of nil** carries no information, as in Knossos's models.
+//! - **The `:value` in an update's completion** is ignored, because tests put arbitrary data there.
 
 use std::borrow::Cow;
 
@@ -31,24 +35,25 @@ use super::timeline::Timeline;
 use super::tuples::{Sign, Tuples, sign};
 use super::{Conventions, Format, Hints, Imported, Mistake, detect, functions};
 
-/// The fields that mean something here.
+/// The fields that this reader uses.
 const FIELDS: [&str; 9] = [
     ":process", ":type", ":f", ":value", ":time", ":index", ":error", ":node", ":key",
 ];
 
-/// A row has the first four, and then the error.
+/// The number of fields that precede the error in a row. They correspond to the first four entries
+/// in `FIELDS`.
 const ROW: usize = 4;
 
 /// The fields of an operation, in the order of [`FIELDS`].
 type Fields<'n, 'a> = [Option<&'n Node<'a>>; FIELDS.len()];
 
-/// Reads operations.
+/// A reader for Jepsen's operations.
 #[derive(Debug)]
 pub(super) struct Reader {
     timeline: Timeline,
     tuples: Tuples,
     ignored: IgnoredFields,
-    /// Whether the last row had an error, which the next lines may continue.
+    /// Whether the last row had an error, which may continue on the following lines.
     is_in_error: bool,
 }
 
@@ -62,7 +67,7 @@ impl Reader {
         }
     }
 
-    /// Takes an operation, a row, or a further line of a row's error.
+    /// Consumes an operation, a row, or a continuation line of a row's error.
     pub(super) fn take(&mut self, text: &str, origin: Origin) -> Result<(), Box<Mistake>> {
         if self.is_in_error && !resembles_operation(text) {
             return Ok(());
@@ -122,7 +127,7 @@ impl Reader {
             }
         }
         let mut event = self.event(fields).map_err(mistake)?;
-        // A set is no tuple.
+        // A set cannot be a tuple.
         let is_list = fields[3].is_some_and(|value| matches!(value.data, Data::List(_)));
         let list = event.value.as_ref().and_then(Value::as_list);
         let sign = sign(&event, list.filter(|_| is_list));
@@ -137,7 +142,8 @@ impl Reader {
         self.timeline.take(event, origin.line, mistake)
     }
 
-    /// It is known whether values hold keys: what was held is read.
+    /// Records whether values contain keys, and reads the operations that were buffered until this
+    /// was known.
     fn settle(&mut self, are_tuples: bool, line: usize) -> Result<(), Box<Mistake>> {
         for (text, origin) in self.tuples.settle(are_tuples, line) {
             self.take_operation(&text, origin)?;
@@ -259,7 +265,8 @@ impl Reader {
         })
     }
 
-    /// What is stamped a little too early counts as the event before, where the index says that it came later.
+    /// Returns an event's time. If the event has an index, a time earlier than the previous event's
+    /// is raised to match it.
     fn time(&self, time: i64, index: Option<u64>) -> u64 {
         let time = u64::try_from(time).unwrap_or(0);
         match index {
@@ -269,7 +276,7 @@ impl Reader {
     }
 }
 
-/// The fields of a map that mean something here.
+/// Extracts the known fields from a map.
 fn fields_of<'n, 'a>(pairs: &'n [(Node<'a>, Node<'a>)]) -> Result<Fields<'n, 'a>, Problem> {
     let mut fields: Fields<'n, 'a> = Default::default();
     for (key, value) in pairs {
@@ -288,7 +295,8 @@ fn fields_of<'n, 'a>(pairs: &'n [(Node<'a>, Node<'a>)]) -> Result<Fields<'n, 'a>
     Ok(fields)
 }
 
-/// Whether a line after an error is the next operation. A damaged row counts, so that it is reported and not skipped.
+/// Returns whether a line that follows an error starts the next operation. A malformed row counts
+/// as an operation, so that it is reported rather than skipped.
 fn resembles_operation(text: &str) -> bool {
     let is_operation = |node: Node<'_>| match &node.data {
         Data::Map(pairs) => fields_of(pairs).is_ok_and(|it| it[..2].iter().all(Option::is_some)),
@@ -299,7 +307,8 @@ fn resembles_operation(text: &str) -> bool {
         || edn::parse(text).is_ok_and(is_operation)
 }
 
-/// Whether a line is a row with an error. If the error begins with a line break, the row ends with a tab.
+/// Returns whether a line is a row with an error. If the error begins with a line break, the row
+/// ends with a tab.
 fn has_error(text: &str) -> bool {
     detect::resembles_row(text)
         && matches!(
@@ -309,7 +318,7 @@ fn has_error(text: &str) -> bool {
         && (text.ends_with('\t') || row(text).is_ok_and(|(_, error)| error.is_some()))
 }
 
-/// The fields of a row, and its error, which may be any text.
+/// Parses a row into its fields and its error, which may be arbitrary text.
 fn row(text: &str) -> Result<(Vec<Node<'_>>, Option<Node<'_>>), Problem> {
     let (nodes, rest) = edn::parse_some(text, ROW)?;
     let is_row = nodes.len() >= 3 && matches!(nodes[1].data, Data::Keyword(_));
@@ -383,7 +392,7 @@ fn of_value(node: Option<&Node<'_>>) -> Result<Option<Value>, Wrong> {
     }
 }
 
-/// Where the parts of an operation stand.
+/// The positions of an operation's parts in the text.
 struct Spans<'n, 'a> {
     whole: std::ops::Range<usize>,
     fields: Fields<'n, 'a>,
@@ -411,7 +420,7 @@ impl Spans<'_, '_> {
     }
 }
 
-/// A field that may be the missing one.
+/// Looks for a field whose name may be a misspelling of a missing field.
 fn near_miss(
     part: Part,
     fields: &Fields<'_, '_>,

@@ -1,4 +1,4 @@
-//! JSON as a tree that borrows from its line.
+//! A JSON tree that borrows its strings from the input line.
 
 use std::borrow::Cow;
 use std::fmt;
@@ -8,16 +8,16 @@ use seedbed_text::diagnostic::Problem;
 use seedbed_text::json::syntax_problem;
 use serde::de::{Deserialize, Deserializer, Error, MapAccess, SeqAccess, Visitor};
 
-/// Events and operations have a dozen fields; what has more than this is something else.
+/// The maximum number of fields in an object. Real events and operations have about a dozen.
 const FIELDS_MAX: usize = 256;
 
-/// Any JSON.
+/// A JSON value.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Json<'a> {
     Null,
     Bool(bool),
     Int(i64),
-    /// A number that is no [`Value`]: it has a fraction, or more than 64 bits.
+    /// A number that cannot be a [`Value`], because it has a fraction or needs more than 64 bits.
     Number,
     Text(Cow<'a, str>),
     List(Vec<Json<'a>>),
@@ -25,12 +25,12 @@ pub(super) enum Json<'a> {
 }
 
 impl<'a> Json<'a> {
-    /// Reads it; what is wrong is told at its place.
+    /// Parses JSON, reporting any error with its position.
     pub(super) fn parse(text: &'a str) -> Result<Self, Problem> {
         serde_json::from_str(text).map_err(|error| syntax_problem(&error, text))
     }
 
-    /// What it is, for messages.
+    /// Returns a description of the value's type, for error messages.
     pub(super) fn kind(&self) -> &'static str {
         match self {
             Self::Null => "null",
@@ -43,7 +43,7 @@ impl<'a> Json<'a> {
         }
     }
 
-    /// As a value; `None` where there is something in it that is none.
+    /// Converts the JSON to a value, or returns `None` if any part of it cannot be converted.
     pub(super) fn into_value(self) -> Option<Value> {
         Some(match self {
             Self::Null => Value::Null,
@@ -59,13 +59,14 @@ impl<'a> Json<'a> {
     }
 }
 
-/// What values are, for messages.
+/// A description of the valid values, for error messages.
 pub(super) const VALUES: &str = "a string, a 64-bit integer, a boolean, null or a list of these";
 
-/// Reads a value as the command line has it, in JSON: `0`, `"a"`, `[1,2]`; `null` is `None`: absent.
+/// Parses a value given in JSON on the command line, such as `0`, `"a"` or `[1,2]`. `null` gives
+/// `None`, which means absent.
 ///
 /// # Errors
-/// When it is no JSON, or JSON that is no value, in words.
+/// Returns a message if the text is not JSON, or if the JSON is not a valid value.
 pub fn read_value(text: &str) -> Result<Option<Value>, String> {
     let json: Json<'_> = serde_json::from_str(text)
         .map_err(|error| format!("this is not JSON: {error}; a string needs quotes: '\"a\"'"))?;
@@ -144,7 +145,7 @@ impl<'de> Visitor<'de> for JsonVisitor {
     }
 }
 
-/// A text, borrowed where it holds no escape.
+/// A string, which is borrowed if it contains no escapes.
 pub(super) struct Text<'a>(pub(super) Cow<'a, str>);
 
 impl<'de: 'a, 'a> Deserialize<'de> for Text<'a> {

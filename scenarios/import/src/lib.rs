@@ -1,30 +1,37 @@
 #![doc = include_str!("../README.md")]
-//!
-//! Histories that other programs wrote, as [`History`]: what `seedbed check` reads.
+//! Imports histories written by other programs as a [`History`], for `seedbed check`.
 //!
 //! ```text
 //!  bytes ──► encoding ──► lines ─┬─► native ────┐
 //!                         forms ─┤              ├─► timeline ──► Builder ──► Imported: the history, and the line of each event
 //!                         {…} {…}├─► jepsen ────┘                   ▲
-//!                                └─► porcupine ─────────────────────┘   (all operations first: they are ordered by their times)
+//!                                └─► porcupine ─────────────────────┘   (all operations are read first, then sorted by time)
 //! ```
 //!
-//! Three [formats](Format) are read: the native one, an event each in JSON; the operations of Jepsen, in EDN or as its
-//! `history.txt` has them; and those of Porcupine, in JSON. Which one it is shows in how the file begins. The book's page on
-//! histories is the specification; what is decided there and enforced here:
+//! Three [formats](Format) are supported. The native format has one JSON object per event. Jepsen's
+//! operations are in EDN or in the rows of a `history.txt`. Porcupine's operations are in JSON. The
+//! format is detected from the start of the file. The specification is the book's page on
+//! histories, and this module enforces its rules:
 //!
-//! - **Nothing is guessed.** Two open operations of one process, an end without a beginning, a process that goes on after
-//!   an outcome that nobody knows, a function that no model knows, a value of the wrong shape, a file that ends half-way:
-//!   each is a [`Diagnostic`] with line, column and what was expected, and never a verdict. Only the first mistake is told:
-//!   what follows a missing line is mostly its echo.
-//! - **Unknown fields are skipped and remembered**, so that `check` can name them beside a violation.
-//! - **Unknown outcomes stay possible.** What never ends stays open in the history.
-//! - **Order is that of the lines**, as long as their times agree. [Else](timeline) events are sorted by time.
-//! - **Keys may stand in values**, as in Jepsen's independent tests. [How operations begin](tuples) says whether they do.
-//! - **Streaming.** The reader takes bytes in pieces of any length and holds one line or one operation at a time, besides
-//!   the history itself; it never sees a file. A line or operation is at most [`PIECE_BYTES_MAX`] long.
+//! - **Nothing is guessed.** Invalid input gives a [`Diagnostic`] with the line, the column and
+//!   what was expected, never a verdict. Examples are two open operations in one process, a
+//!   completion without an invocation, a process that continues after an unknown outcome, a
+//!   function that no model supports, a value of the wrong shape, and a truncated file. Only the
+//!   first error is reported, because later errors are usually consequences of it.
+//! - **Unknown fields are skipped and recorded**, so that `check` can list them alongside a
+//!   violation.
+//! - **Unknown outcomes stay possible.** An operation that never completes stays open in the
+//!   history.
+//! - **Events are in line order**, as long as their times agree with it. [Otherwise](timeline),
+//!   they are sorted by time.
+//! - **Values may contain keys**, as in Jepsen's independent tests. [The invocations](tuples) show
+//!   whether they do.
+//! - **Input is streamed.** The reader accepts bytes in chunks of any length, and never accesses a
+//!   file itself. Apart from the history, it holds only one line or operation at a time, of at most
+//!   [`PIECE_BYTES_MAX`] bytes.
 //!
-//! What real tools do and this does not: Jepsen's transactions are refused, and Knossos's tagged logs are not read.
+//! Unlike other tools, this importer rejects Jepsen's transactions and does not read Knossos's
+//! tagged logs.
 
 mod builder;
 mod detect;
@@ -65,25 +72,25 @@ use lines::Lines;
 /// The version of the native format that this program reads.
 pub const SCHEMA: u64 = seedbed_checkers::history::SCHEMA;
 
-/// The longest line or operation, in bytes.
+/// The maximum length of a line or operation, in bytes.
 pub const PIECE_BYTES_MAX: usize = 64 * 1024 * 1024;
 
-/// What is wrong with a file, and where. Boxed, since it is large and rare.
+/// An error in a file, with its position. It is boxed because it is large and rare.
 pub type ImportError = Box<Diagnostic>;
 
 /// The format of a history.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Format {
-    /// JSON Lines, an event each: the native one.
+    /// The native format, which is JSON Lines with one event per line.
     Native,
-    /// The operations of Jepsen, in EDN.
+    /// Jepsen's operations, in EDN.
     Jepsen,
-    /// Operations as Porcupine has them, in JSON: `{client, input, output, call, return}`.
+    /// Porcupine's operations, in JSON, with the fields `{client, input, output, call, return}`.
     Porcupine,
 }
 
 impl Format {
-    /// Its name, as the command line has it.
+    /// Returns the format's name on the command line.
     pub const fn name(self) -> &'static str {
         match self {
             Self::Native => "native",
@@ -93,87 +100,89 @@ impl Format {
     }
 }
 
-/// What `add` means: other systems say it of numbers and of sets.
+/// The meaning of `add`, which other systems use for both numbers and sets.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Add {
-    /// Adding to a number, as `add` of the native format does.
+    /// Adds to a number, like `add` in the native format.
     #[default]
     Amount,
-    /// Inserting into a set, as `:add` of Jepsen's set tests does.
+    /// Inserts into a set, like `:add` in Jepsen's set tests.
     Element,
 }
 
-/// What is known of a file besides its content.
+/// Additional information about a file that its contents do not provide.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Hints {
-    /// Its format; found out unless given.
+    /// The file's format, or `None` to detect it.
     pub format: Option<Format>,
-    /// What `add` means in it.
+    /// The meaning of `add` in the file.
     pub add: Add,
 }
 
-/// A line about the system's faults and not about a client: Jepsen's nemesis.
+/// A line that describes a fault rather than a client operation, such as one from Jepsen's nemesis.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultMark {
-    /// Its line, from 1.
+    /// The line number, starting at 1.
     pub line: usize,
-    /// The place of the event that comes next in the history.
+    /// The position of the next event in the history.
     pub before: Place,
-    /// When.
+    /// The time at which the event happened.
     pub at: Instant,
-    /// What the line says: `start-partition {"n1" #{"n2"}}`.
+    /// The line's description, such as `start-partition {"n1" #{"n2"}}`.
     pub what: String,
 }
 
-/// A history that was read.
+/// An imported history.
 #[derive(Clone, Debug)]
 pub struct Imported {
-    /// The history. An event's [`EventId`](seedbed_sim::EventId) is the number of its line. Where the file has no times,
-    /// the line of an event is its time, in milliseconds.
+    /// The history. An event's [`EventId`](seedbed_sim::EventId) is its line number. If the file
+    /// has no times, the line number also serves as the event's time, in milliseconds.
     pub history: History,
-    /// The format that it had.
+    /// The format of the file.
     pub format: Format,
-    /// Whether the file says when things happened, and not only in which order.
+    /// Whether the file gives the times of events, rather than only their order.
     pub has_times: bool,
-    /// The faults that it tells of, in order.
+    /// The faults that the file records, in order.
     pub faults: Vec<FaultMark>,
     lines: Vec<u64>,
     conventions: Conventions,
     ignored: IgnoredFields,
 }
 
-/// What answers mean in a file, where that depends on who wrote it.
+/// The conventions for interpreting results, which depend on the tool that wrote the file.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 struct Conventions {
-    /// Reads of nothing say nothing, as in Knossos's models.
+    /// Whether a read that returns nothing carries no information, as in Knossos's models.
     null_read_says_nothing: bool,
-    /// An absent key and the empty text are the same, as in Porcupine's key-value model: both are nothing here.
+    /// Whether an empty string means an absent key, as in Porcupine's key-value model.
     empty_text_is_nothing: bool,
 }
 
 impl Imported {
-    /// The line of the event at a place, from 1. Both ends of an operation of Porcupine's stand on one line.
+    /// Returns the line number, starting at 1, of the event at `place`. In Porcupine's format, an
+    /// operation's invocation and completion share a line.
     ///
     /// # Panics
-    /// When there is no such event.
+    /// Panics if there is no such event.
     pub fn line(&self, place: Place) -> usize {
         self.lines[place.0 as usize] as usize
     }
 
-    /// The line of each event, by its place.
+    /// Returns the line number of each event, indexed by its position.
     pub fn lines(&self) -> &[u64] {
         &self.lines
     }
 
-    /// The fields of clients' events that were not read, in the order of their first appearance.
+    /// Returns the fields of client events that were ignored, in order of first appearance.
     #[doc(hidden)]
     pub fn ignored_fields(&self) -> &[IgnoredField] {
         &self.ignored.0
     }
 
-    /// What a read says that returned nothing, by the rules of whoever wrote the file. In Jepsen's histories it says nothing at
-    /// all: Knossos's models take a read of nil for one whose result nobody knows. A dequeue of nothing found an empty queue
-    /// there too.
+    /// Returns the meaning of a read that returned nothing, according to the tool that wrote the
+    /// file. In Jepsen's histories such a read carries no information, because Knossos's models
+    /// treat a read of nil as having an unknown result. However, a dequeue that returns nothing
+    /// still means that the queue was empty.
     pub fn null_read(&self) -> NullRead {
         let mut operations = self.history.operations();
         if self.conventions.null_read_says_nothing
@@ -185,14 +194,15 @@ impl Imported {
         }
     }
 
-    /// A value as this history has it: where the empty text means that a key is absent, it is `None`.
+    /// Normalises a value for this history. An empty string becomes `None` if the history uses it
+    /// to mean an absent key.
     pub fn normal(&self, value: Option<Value>) -> Option<Value> {
         let is_nothing = |value: &Value| value.as_text() == Some("");
         value.filter(|value| !(self.conventions.empty_text_is_nothing && is_nothing(value)))
     }
 }
 
-/// Reads a history from pieces of a file.
+/// An incremental reader that builds a history from chunks of a file.
 #[derive(Debug)]
 pub struct Reader {
     file: Arc<str>,
@@ -203,19 +213,19 @@ pub struct Reader {
 
 #[derive(Debug)]
 enum Stage {
-    /// Nobody knows the format yet: what came so far.
+    /// The format is not known yet, so the bytes received so far are buffered.
     Detecting(Vec<u8>),
     Reading(Pieces, Events),
 }
 
-/// A file that is being cut into events or operations.
+/// The splitter that divides a file into events or operations.
 #[derive(Debug)]
 enum Pieces {
     Lines(Lines),
     Forms(Forms),
 }
 
-/// What the pieces of a file become.
+/// The format-specific reader that interprets the pieces of a file.
 #[derive(Debug)]
 enum Events {
     Native(Box<native::Reader>),
@@ -223,10 +233,11 @@ enum Events {
     Porcupine(Box<porcupine::Reader>),
 }
 
-/// Reads a whole file that is in memory. `file` is what messages call it; its ending helps to find the format.
+/// Reads a whole file that is in memory. `file` is the file name to use in messages, and its
+/// extension helps to detect the format.
 ///
 /// # Errors
-/// With the first thing that is wrong with it.
+/// Returns the first error in the file.
 pub fn read(file: &str, hints: Hints, bytes: &[u8]) -> Result<Imported, ImportError> {
     let mut reader = Reader::new(file, hints);
     reader.feed(bytes)?;
@@ -234,7 +245,8 @@ pub fn read(file: &str, hints: Hints, bytes: &[u8]) -> Result<Imported, ImportEr
 }
 
 impl Reader {
-    /// Begins with a file. `file` is what messages call it; its ending helps to find the format.
+    /// Creates a reader. `file` is the file name to use in messages, and its extension helps to
+    /// detect the format.
     pub fn new(file: &str, hints: Hints) -> Self {
         let ending = || file.ends_with(".edn").then_some(Format::Jepsen);
         Self {
@@ -248,10 +260,10 @@ impl Reader {
         }
     }
 
-    /// Takes the next bytes, however many.
+    /// Consumes the next chunk of bytes, which may have any length.
     ///
     /// # Errors
-    /// With the first thing that is wrong. There is no going on after it.
+    /// Returns the first error in the file. Reading cannot continue after an error.
     pub fn feed(&mut self, bytes: &[u8]) -> Result<(), ImportError> {
         let text = self.decoder.feed(bytes);
         let text = text.map_err(|error| Box::new(error.in_file(&self.file)))?;
@@ -274,7 +286,7 @@ impl Reader {
         }
     }
 
-    /// The format is known: reads what came so far.
+    /// Starts reading once the format is known, beginning with the bytes buffered so far.
     fn begin(&mut self, (format, cut): Shape) -> Result<(), Box<Mistake>> {
         let reading = Stage::Reading(Pieces::new(format, cut), Events::new(format, self.hints));
         match std::mem::replace(&mut self.stage, reading) {
@@ -283,10 +295,10 @@ impl Reader {
         }
     }
 
-    /// The file is at its end.
+    /// Signals the end of the file, and returns the history.
     ///
     /// # Errors
-    /// When it ends too early, holds nothing, or its operations do not fit each other.
+    /// Returns an error if the file is truncated or empty, or if its operations are inconsistent.
     pub fn finish(mut self) -> Result<Imported, ImportError> {
         let rest = std::mem::take(&mut self.decoder).finish();
         let rest = rest.map_err(|error| Box::new(error.in_file(&self.file)))?;
@@ -331,7 +343,7 @@ impl Pieces {
         }
     }
 
-    /// Returns where the text ends.
+    /// Finishes splitting, and returns the position of the end of the text.
     fn finish(
         self,
         take: impl FnMut(&str, Origin) -> Result<(), Box<Mistake>>,
@@ -362,7 +374,8 @@ impl Events {
         }
     }
 
-    /// Which mistake is told: an earlier one may have waited for lines that did not come.
+    /// Returns the error to report. This may be an earlier error that was deferred while the reader
+    /// waited for lines that never arrived.
     fn first_mistake(&mut self, next: Box<Mistake>) -> Box<Mistake> {
         match self {
             Self::Native(reader) => reader.first_mistake(next),
@@ -380,7 +393,7 @@ impl Events {
     }
 }
 
-/// A problem with the piece of the file that it is in.
+/// A problem, with the piece of the file that contains it.
 #[derive(Debug)]
 struct Mistake {
     problem: Problem,

@@ -1,11 +1,11 @@
-//! A file cut into its lines, in whatever pieces its bytes come.
+//! Splits a file, which may arrive in chunks of any size, into lines.
 
 use seedbed_text::diagnostic::{Origin, Problem};
 use seedbed_text::encoding::not_utf8;
 
 use super::{Mistake, PIECE_BYTES_MAX};
 
-/// Gathers bytes until a line is whole.
+/// A buffer that collects bytes until a line is complete.
 #[derive(Debug)]
 pub(super) struct Lines {
     partial: Vec<u8>,
@@ -22,7 +22,8 @@ impl Default for Lines {
 }
 
 impl Lines {
-    /// Hands each line that becomes whole to `take`, without its end; blank ones are left out.
+    /// Consumes bytes, and passes each completed line to `take` without its line ending. Blank
+    /// lines are skipped.
     pub(super) fn feed(
         &mut self,
         mut bytes: &[u8],
@@ -50,14 +51,15 @@ impl Lines {
         Ok(())
     }
 
-    /// The last line, which may have no end. Returns where the file ends.
+    /// Processes the last line, which may have no line ending, and returns the position of the end
+    /// of the file.
     pub(super) fn finish(
         mut self,
         mut take: impl FnMut(&str, Origin) -> Result<(), Box<Mistake>>,
     ) -> Result<Origin, Box<Mistake>> {
         let last = std::mem::take(&mut self.partial);
         if last.is_empty() {
-            // The line before is the last one.
+            // The file ends with a line break, so the previous line is the last.
             self.next.line = (self.next.line - 1).max(1);
             return Ok(self.next);
         }
@@ -83,7 +85,7 @@ impl Lines {
     }
 }
 
-/// Bytes as text.
+/// Interprets bytes as UTF-8 text.
 pub(super) fn as_text(bytes: &[u8], origin: Origin) -> Result<&str, Box<Mistake>> {
     std::str::from_utf8(bytes).map_err(|error| {
         let shown = String::from_utf8_lossy(bytes);

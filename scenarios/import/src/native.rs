@@ -1,4 +1,4 @@
-//! The native format: JSON Lines, an event each, in real-time order.
+//! The native format, which is JSON Lines with one event per line, in real-time order.
 //!
 //! ```json
 //! {"schema":1,"events":2}
@@ -6,11 +6,13 @@
 //! {"process":0,"type":"ok","f":"write","key":"x","value":1,"time":2500000,"node":"n1"}
 //! ```
 //!
-//! The header is optional; with `events` it shows whether the file is whole, and with `sets` how the store merges sets. Fields that
-//! the format does not have are ignored, unless one looks like a misspelling of a field that the event lacks.
+//! The header is optional. Its `events` field shows whether the file is complete, and its `sets`
+//! field gives the store's rule for merging sets. Unknown fields are ignored, unless one looks like
+//! a misspelling of a field that the event lacks.
 //!
-//! Events may also stand in a JSON list, or go over several lines. Values may [hold keys](super::tuples), as where a history of
-//! Jepsen's was turned into JSON; where a file leaves that open, it is refused.
+//! Events may also be in a JSON list, or span several lines. Values may [contain
+//! keys](super::tuples), as in a Jepsen history converted to JSON. A file in which this is
+//! ambiguous is rejected.
 
 use std::borrow::Cow;
 use std::collections::BTreeSet;
@@ -35,15 +37,16 @@ const FIELDS: [&str; 11] = [
     "process", "type", "f", "key", "value", "time", "index", "node", "session", "user", "error",
 ];
 
-/// Fields whose slip would change a verdict; the rest only adds to the story.
+/// The fields that could change a verdict if they were misspelt. The other fields only add detail
+/// to explanations.
 const WEIGHTY: [&str; 7] = [
     "process", "type", "key", "value", "time", "session", "index",
 ];
 
-/// No more strangers than this are remembered as harmless.
+/// The maximum number of unknown fields that are remembered as harmless.
 const STRANGERS_MAX: usize = 1_000;
 
-/// A line as it stands, its fields in the order of [`FIELDS`].
+/// The raw contents of a line, with its fields in the order of [`FIELDS`].
 #[derive(Debug, Default)]
 struct Line<'a> {
     fields: [Option<Json<'a>>; FIELDS.len()],
@@ -53,12 +56,12 @@ struct Line<'a> {
     strangers: Vec<Cow<'a, str>>,
 }
 
-/// Reads events.
+/// A reader for native events.
 #[derive(Debug)]
 pub(super) struct Reader {
     timeline: Timeline,
     tuples: Tuples,
-    /// How many events the header promises.
+    /// The number of events that the header declares.
     promised: Option<u64>,
     begun: bool,
     harmless: BTreeSet<String>,
@@ -114,7 +117,8 @@ impl Reader {
         self.timeline.take(event, origin.line, mistake)
     }
 
-    /// It is known whether values hold keys: what was held is read.
+    /// Records whether values contain keys, and reads the events that were buffered until this was
+    /// known.
     fn settle(&mut self, are_tuples: bool, line: usize) -> Result<(), Box<Mistake>> {
         for (text, origin) in self.tuples.settle(are_tuples, line) {
             self.take(&text, origin)?;
@@ -134,7 +138,7 @@ impl Reader {
             self.settle(false, end.line)?;
         }
         let conventions = Conventions {
-            // They were Jepsen's.
+            // A history whose values contain keys came from Jepsen, so Jepsen's convention applies.
             null_read_says_nothing: self.tuples.are_there(),
             ..Conventions::default()
         };
@@ -184,7 +188,7 @@ impl Reader {
                 return Err(wrong("events", message).expected("a whole number"));
             }
         };
-        // Other programs' headers may have a `sets` that is no name.
+        // Other programs' headers may have a `sets` field that is not a string.
         if let Some(Json::Text(name)) = &line.sets {
             let rules = || SetMerge::ALL.iter().copied();
             let rule = rules().find(|rule| rule.name() == name).ok_or_else(|| {
@@ -196,7 +200,7 @@ impl Reader {
         Ok(())
     }
 
-    /// A field that the format does not have may be meant to be one.
+    /// Checks whether an unknown field is a misspelling of a known field that the line lacks.
     fn check_strangers(&mut self, line: &Line<'_>, text: &str) -> Result<(), Problem> {
         for stranger in &line.strangers {
             if self.harmless.contains(&**stranger) {
@@ -243,12 +247,12 @@ impl Reader {
     }
 }
 
-/// Jepsen's faults, where its histories were turned into this format.
+/// Returns whether a line is a fault from Jepsen's nemesis, in a history converted to this format.
 fn is_nemesis(line: &Line<'_>) -> bool {
     matches!(&line.fields[0], Some(Json::Text(process)) if *process == "nemesis")
 }
 
-/// What a line says.
+/// Converts a line to an event.
 fn event<'a>(line: &mut Line<'a>) -> Result<Event<'a>, Wrong> {
     let [
         process,
@@ -322,7 +326,7 @@ fn missing(field: &str) -> Wrong {
         .expected(format!("`\"{field}\":…`"))
 }
 
-/// The problem of a type that there is not.
+/// Returns the error for an unknown event type.
 pub(super) fn unknown_kind(name: &str) -> Wrong {
     let wrong = Wrong::new(Part::Kind, format!("there is no type {}", quoted(name)));
     let wrong = wrong.expected(alternatives(Kind::NAMES));
@@ -368,7 +372,8 @@ fn whole_number(field: Option<&Json<'_>>, part: Part, what: &str) -> Result<Opti
     }
 }
 
-/// Names that only the story shows: whatever else stands there is left out.
+/// Reads a name that is used only in explanations. Anything other than a string or an integer is
+/// ignored.
 fn text(field: Option<Json<'_>>) -> Option<Cow<'_, str>> {
     match field {
         Some(Json::Text(text)) => Some(text),
@@ -377,7 +382,7 @@ fn text(field: Option<Json<'_>>) -> Option<Cow<'_, str>> {
     }
 }
 
-/// Where the wrong part of an event stands.
+/// Converts an error to a `Problem` that points to the invalid part of the event.
 fn place(wrong: Wrong, text: &str) -> Problem {
     let field = match wrong.part {
         Part::Process => Some("process"),
@@ -396,7 +401,7 @@ fn place(wrong: Wrong, text: &str) -> Problem {
     wrong.at(span)
 }
 
-/// The problem of a file whose lists of two may hold keys or not.
+/// Returns the error for a file in which it is unclear whether two-element lists contain keys.
 fn ambiguous(text: &str) -> Problem {
     let found = find_field(text, 0, |name| name == "value").map_or(0..0, |found| found.value);
     Problem::new(found, "this list is ambiguous: it could be a key with its value, or just a value")

@@ -1,18 +1,19 @@
-//! Events on their way to the history, in the order of their times.
+//! Orders events by time before they are added to the history.
 //!
 //! ```text
 //!  line by line ──► in order so far ─────────────────────────────► Builder
-//!                          │ a time goes back, or something does not fit
+//!                          │ a time goes backwards, or an event is inconsistent
 //!                          ▼
 //!                   all events, from the first ──► sorted at the end ──► Builder
 //! ```
 //!
-//! Recorders with several threads write lines that are out of order, and their line order is not the order in which things
-//! happened. So such a file is sorted by `time`. Only then all of its events are in memory besides the history: a file in
-//! order goes straight through.
+//! Multi-threaded recorders write lines out of order, so line order need not be the order in which
+//! things happened. Such a file is sorted by `time`. Only in this case are all events held in
+//! memory in addition to the history. A file that is in order is streamed directly to the builder.
 //!
-//! **At one instant beginnings come before ends**, so that operations which touch are concurrent: the lines of such a file can't
-//! say more. Only the events of one process keep their order.
+//! **At the same instant, invocations come before completions**, so an operation that starts
+//! exactly when another ends is treated as concurrent with it. The line order of such a file is not
+//! evidence of any stricter ordering. Only the events of a single process keep their order.
 
 use std::collections::BTreeMap;
 
@@ -22,17 +23,18 @@ use super::builder::{Builder, Ends, without_time};
 use super::event::{Event, Kind, Wrong};
 use super::{Add, Mistake};
 
-/// See the [module](self).
+/// Orders events by time. See the [module](self) documentation.
 #[derive(Debug)]
 pub(super) struct Timeline {
     builder: Builder,
-    /// All events, once some stand out of order, or may do so.
+    /// All events so far. They are collected only once some event is known or suspected to be out
+    /// of order.
     unsorted: Vec<Unsorted>,
     /// The latest time so far.
     latest: u64,
-    /// Whether a time went back.
+    /// Whether any event's time was earlier than a previous event's.
     is_disordered: bool,
-    /// What is wrong with the file unless its lines are out of order.
+    /// A deferred error, which is reported unless the lines turn out to be out of order.
     doubt: Option<Box<Mistake>>,
 }
 
@@ -40,14 +42,14 @@ pub(super) struct Timeline {
 struct Unsorted {
     event: Event<'static>,
     line: usize,
-    /// Its place among the events of its instant.
+    /// The event's rank among the events at the same instant.
     rank: u32,
 }
 
 impl Unsorted {
     fn new(event: Event<'_>, line: usize) -> Self {
         let mut event = event.into_owned();
-        // Indices count lines as they were written.
+        // Indexes reflect the order in which lines were written, which sorting changes.
         event.index = None;
         Self {
             event,
@@ -68,18 +70,18 @@ impl Timeline {
         }
     }
 
-    /// The latest time so far.
+    /// Returns the latest time so far.
     pub(super) fn latest(&self) -> u64 {
         self.latest
     }
 
-    /// A line about the system's faults.
+    /// Records a line that describes a fault.
     pub(super) fn fault(&mut self, line: usize, time: Option<u64>, what: String) {
         let time = time.or_else(|| (!self.unsorted.is_empty()).then_some(self.latest));
         self.builder.fault(line, time, what);
     }
 
-    /// The next event. What is wrong with it is told by `mistake`.
+    /// Adds the next event. `mistake` attaches a file position to any error.
     pub(super) fn take(
         &mut self,
         event: Event<'_>,
@@ -93,7 +95,7 @@ impl Timeline {
                     self.latest = self.builder.now();
                     return Ok(());
                 }
-                // The line that it misses may still come.
+                // The line that this event depends on may still come later.
                 Err(wrong) if wrong.is_about_order && event.time.is_some() => {
                     self.doubt = Some(mistake(wrong));
                 }
@@ -121,13 +123,14 @@ impl Timeline {
         }
     }
 
-    /// The mistake that is told of a file in which `next` is wrong: an earlier one, if there was one.
+    /// Returns the error to report when the error `next` occurs. An earlier deferred error takes
+    /// precedence over it.
     pub(super) fn first_mistake(&mut self, next: Box<Mistake>) -> Box<Mistake> {
         let doubt = self.doubt.take().filter(|_| !self.is_disordered);
         doubt.unwrap_or(next)
     }
 
-    /// The file is at its end.
+    /// Signals the end of the file, and returns the builder with all events added.
     pub(super) fn finish(mut self) -> Result<Builder, Box<Mistake>> {
         if let Some(doubt) = self.doubt.filter(|_| !self.is_disordered) {
             return Err(doubt);
@@ -150,7 +153,8 @@ impl Timeline {
     }
 }
 
-/// Sorts by time; see the [module](self) for events of one instant.
+/// Sorts events by time. See the [module](self) documentation for the order of events at the same
+/// instant.
 fn sort(events: &mut [Unsorted]) {
     events.sort_by_key(|it| it.event.time);
     let mut last: BTreeMap<i64, (i64, u32)> = BTreeMap::new();
@@ -163,8 +167,9 @@ fn sort(events: &mut [Unsorted]) {
     events.sort_by_key(|it| (it.event.time, it.rank, it.event.kind != Kind::Invoke));
 }
 
-/// The place of an event among those of one instant: beginnings come before ends, and a process's own events follow each
-/// other. `last` is the time and rank of the process's event before.
+/// Returns an event's rank among the events at the same instant. Invocations come before
+/// completions, and each process's events stay in order. `last` is the time and rank of the
+/// process's previous event.
 pub(super) fn rank(last: Option<(i64, u32)>, time: i64, is_end: bool) -> u32 {
     match last {
         Some((then, rank)) if then == time => rank + 1,

@@ -1,16 +1,18 @@
-//! Keys that stand in values: `[key, value]`.
+//! Handles values that contain their keys, in the form `[key, value]`.
 //!
-//! Jepsen's `independent` puts the key of an operation into its value, and histories of Jepsen that were turned into JSON have
-//! them so too. A list of two may as well be a value. What tells them apart is how operations begin:
+//! Jepsen's `independent` puts an operation's key in its value, and Jepsen histories converted to
+//! JSON do the same. However, a two-element list could also be a plain value. The invocations
+//! distinguish the two cases:
 //!
-//! | an operation begins with | it says |
+//! | the invocation has | conclusion |
 //! |---|---|
-//! | a `key` of its own, or a value that is no list of two | that values are values |
-//! | `[key, null]` where it carries nothing: a read, a dequeue | that values hold keys |
-//! | `[key, expected, new]`, a cas | the same |
-//! | `[1, 2]`, a write | nothing |
+//! | a separate `key`, or a value that is not a two-element list | values are plain values |
+//! | `[key, null]` for a function without an argument, such as a read or a dequeue | values contain keys |
+//! | `[key, expected, new]` for a cas | values contain keys |
+//! | `[1, 2]` for a write | none |
 //!
-//! The first that says something decides, and from there on all have to agree. Until then pieces of the file are held.
+//! The first conclusive invocation determines the form, and all later events must agree with it.
+//! Until then, the input is buffered.
 
 use std::borrow::Cow;
 
@@ -20,26 +22,26 @@ use seedbed_text::diagnostic::Origin;
 use super::event::{Event, Kind, Name, Part, Wrong};
 use super::functions;
 
-/// What the beginning of an operation says of values.
+/// The evidence that an invocation gives about the form of values.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum Sign {
-    /// They are tuples of a key and a value.
+    /// Values are tuples of a key and a value.
     Tuples,
-    /// They are values.
+    /// Values are plain values.
     Values,
-    /// It may be either.
+    /// The invocation is consistent with either form.
     Nothing,
 }
 
-/// What is known of the values of a file.
+/// The state used to detect whether a file's values contain keys.
 #[derive(Debug)]
 pub(super) struct Tuples {
-    /// How a tuple is written.
+    /// The syntax of a tuple in this format.
     form: &'static str,
-    /// Whether there are tuples, and the line that said so.
+    /// Whether values are tuples, and the line that established this.
     known: Option<(bool, usize)>,
     held: Vec<(String, Origin)>,
-    /// Which of them is the first that begins with a list of two.
+    /// The index of the first buffered invocation whose value is a two-element list.
     ambiguous: Option<usize>,
 }
 
@@ -53,28 +55,29 @@ impl Tuples {
         }
     }
 
-    /// Whether values hold keys.
+    /// Returns whether values are known to contain keys.
     pub(super) fn are_there(&self) -> bool {
         self.known.is_some_and(|(are_there, _)| are_there)
     }
 
-    /// Whether nothing has been said so far.
+    /// Returns whether the form of values is still unknown.
     pub(super) fn is_unknown(&self) -> bool {
         self.known.is_none()
     }
 
-    /// Whether pieces of the file wait for a sign.
+    /// Returns whether any pieces of the file are buffered.
     pub(super) fn are_held(&self) -> bool {
         !self.held.is_empty()
     }
 
-    /// Keeps a piece of the file until something is said.
+    /// Buffers a piece of the file until the form of values is known.
     pub(super) fn hold(&mut self, piece: &str, origin: Origin) {
         self.held.push((piece.to_owned(), origin));
     }
 
-    /// Keeps an event that says nothing. Returns whether it does: an end with nothing before it is no matter of values, unless
-    /// its beginning stands further down, as in files that are sorted by time.
+    /// Buffers an event that does not reveal whether values contain keys, and returns whether it
+    /// was buffered. If the buffer is empty, a completion is buffered only if it has a time,
+    /// because its invocation may then come later in the file.
     pub(super) fn hold_event(&mut self, event: &Event<'_>, piece: &str, origin: Origin) -> bool {
         if event.kind == Kind::Invoke {
             self.ambiguous.get_or_insert(self.held.len());
@@ -85,19 +88,19 @@ impl Tuples {
         true
     }
 
-    /// Something is said; returns what was held.
+    /// Records whether values contain keys, and returns the buffered pieces.
     pub(super) fn settle(&mut self, are_there: bool, line: usize) -> Vec<(String, Origin)> {
         self.known = Some((are_there, line));
         self.ambiguous = None;
         std::mem::take(&mut self.held)
     }
 
-    /// The first piece that was held and may be read in two ways.
+    /// Returns the first buffered piece that has two possible interpretations.
     pub(super) fn ambiguous(&self) -> Option<&(String, Origin)> {
         self.ambiguous.map(|first| &self.held[first])
     }
 
-    /// Takes the key out of an event's value, where values hold keys.
+    /// Extracts the key from an event's value, if values contain keys.
     pub(super) fn take_apart(&self, event: &mut Event<'_>) -> Result<(), Wrong> {
         let Some((are_there, since)) = self.known else {
             return Ok(());
@@ -107,7 +110,8 @@ impl Tuples {
         }
         let function = event.function.as_deref().unwrap_or_default();
         let is_read = event.kind == Kind::Invoke && functions::carries_nothing(function);
-        // What a read returned may be filled in where it begins; then a key of its own is another one.
+        // A read's invocation may already contain its result. In that case, the list's first
+        // element differs from the event's own key.
         let names_key = match event.value.as_ref().and_then(Value::as_list) {
             Some([first, Value::Null]) => name_of(first)
                 .is_some_and(|first| event.key.as_ref().is_none_or(|key| *key == first)),
@@ -160,7 +164,7 @@ impl Tuples {
             return Err(Wrong::new(Part::Value, message).expected("a string or a whole number"));
         };
         event.key = Some(key);
-        // Ends of updates repeat what was carried, or something else.
+        // An update's completion may repeat its argument or contain something else.
         event.value = Some(value).filter(|value| !says_little && *value != Value::Null);
         Ok(())
     }
@@ -174,7 +178,8 @@ fn name_of(value: &Value) -> Option<Name<'static>> {
     }
 }
 
-/// What an event says. `list` is its value, where that is a list.
+/// Returns the evidence that an event gives about the form of values. `list` is the event's value,
+/// if that is a list.
 pub(super) fn sign(event: &Event<'_>, list: Option<&[Value]>) -> Sign {
     if event.key.is_some() {
         return Sign::Values;

@@ -1,4 +1,4 @@
-//! An operation as it stands in the file: the shapes that inputs and outputs have.
+//! The raw form of an operation in the file, and the accepted shapes of its input and output.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -17,12 +17,12 @@ use crate::json::{Json, VALUES};
 /// The fields of an operation.
 const FIELDS: [&str; 5] = ["client", "input", "output", "call", "return"];
 
-/// The fields that are read in an input, and in an output. An error may also stand beside the output.
+/// The recognised fields of an input. An error may appear either in the output or alongside it.
 const INPUT_FIELDS: [&str; 6] = ["op", "f", "key", "value", "expected", "new"];
 const OUTPUT_FIELDS: [&str; 5] = ["value", "exists", "unknown", "err", "error"];
 const ERROR_FIELDS: [&str; 2] = ["err", "error"];
 
-/// The name as it is compared.
+/// Normalises a field name for comparison.
 fn plain(name: &str) -> String {
     match name.to_ascii_lowercase().replace('_', "").as_str() {
         "clientid" => "client".to_owned(),
@@ -31,7 +31,7 @@ fn plain(name: &str) -> String {
     }
 }
 
-/// An operation as it stands.
+/// An operation's raw text and JSON fields.
 pub(super) struct Form<'a> {
     pub(super) text: &'a str,
     pub(super) object: Vec<(Cow<'a, str>, Json<'a>)>,
@@ -69,7 +69,7 @@ impl Form<'_> {
         })
     }
 
-    /// Notes the fields that [`Self::operation`] does not read, unless they are null.
+    /// Records the non-null fields that [`Self::operation`] does not read.
     pub(super) fn note_ignored(&self, function: &str, line: usize, ignored: &mut IgnoredFields) {
         for (given, value) in self.object.iter().filter(|(_, it)| *it != Json::Null) {
             let name = plain(given);
@@ -85,7 +85,7 @@ impl Form<'_> {
             };
             for (inner, value) in fields.iter().filter(|(_, it)| *it != Json::Null) {
                 let is_read = match plain(inner).as_str() {
-                    // Other functions are taken to succeed.
+                    // Functions other than cas are assumed to succeed.
                     "ok" => function == "cas" || *value == Json::Bool(true),
                     name => known.contains(&name),
                 };
@@ -107,7 +107,7 @@ impl Form<'_> {
         Problem::new(self.span(name), message)
     }
 
-    /// Where the value of a field stands.
+    /// Returns the range of a field's value in the text.
     fn span(&self, name: &str) -> Range<usize> {
         let found = find_field(self.text, 0, |given| plain(given) == name);
         found.map_or(0..self.text.len(), |found| found.value)
@@ -144,7 +144,7 @@ impl Form<'_> {
         }
     }
 
-    /// The function, its key, and what it carries.
+    /// Parses the input into the function, its key and its argument.
     fn input(&self) -> Result<(String, Option<Name<'static>>, Option<Value>), Problem> {
         let fields = match self.field("input") {
             None => return Err(self.missing("input")),
@@ -218,7 +218,7 @@ impl Form<'_> {
         }
     }
 
-    /// How it ended, and what it returned.
+    /// Parses the output into the outcome and the returned value.
     fn output(&self, function: &str) -> Result<Output, Problem> {
         let output = self.field("output").unwrap_or(&Json::Null);
         let inner = |name: &str| match output {
@@ -283,7 +283,7 @@ impl Form<'_> {
     }
 }
 
-/// What an error says; `None` where it says that there was none.
+/// Returns the text of an error, or `None` if the value indicates that there was no error.
 fn told_error(error: &Json<'_>) -> Option<String> {
     match error {
         Json::Null | Json::Bool(false) | Json::Int(0) => None,

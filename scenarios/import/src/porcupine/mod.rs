@@ -1,23 +1,33 @@
-//! Operations as Porcupine has them, in JSON: `{"client":0,"input":{"op":"put","key":"x","value":"1"},"output":null,"call":10,"return":20}`.
+//! A reader for Porcupine's operations in JSON, such as
+//! `{"client":0,"input":{"op":"put","key":"x","value":"1"},"output":null,"call":10,"return":20}`.
 //!
-//! In one list or one after the other. Porcupine leaves input and output to its models, so their shape is settled here:
-//! - `input` is an object with the function under `op` (or `f`), and `key` and `value` where it has them; a cas has
-//!   `value: [expected, new]`, or `expected` and `new`. A function without anything else may stand alone: `"read"`.
-//! - `output` is what was returned, alone or under `value`; for a cas a truth, alone or under `ok`; for other updates it is
-//!   not looked at. `{"unknown": true}` says that nobody knows, and so does an `err` or `error` that is neither empty nor OK.
-//!   A read with `exists` or `found` set to false returned nothing, whatever its `value`.
-//! - `call` and `return` are numbers, in nanoseconds if they are to mean something. Without a `return` it never returned.
-//! - Names are those of Porcupine's struct too (`ClientId`, `Input`, …): case and `_` do not count.
+//! The operations may be in one list or simply follow each other. Porcupine leaves the input and
+//! output formats to its models, so this reader defines them:
+//! - `input` is an object with the function under `op` (or `f`), and with `key` and `value` where
+//!   they apply. A cas has either `value: [expected, new]` or `expected` and `new`. A function
+//!   without arguments may be a plain string, such as `"read"`.
+//! - `output` is the returned value, either alone or under `value`. For a cas, it is a boolean,
+//!   either alone or under `ok`. It is ignored for other updates. The outcome is unknown if the
+//!   output is `{"unknown": true}`, or has an `err` or `error` that is neither empty nor OK. A read
+//!   with `exists` or `found` set to false returned nothing, regardless of its `value`.
+//! - `call` and `return` are numbers, which are interpreted as nanoseconds. An operation without a
+//!   `return` never returned.
+//! - The field names of Porcupine's struct (`ClientId`, `Input` and so on) are also accepted,
+//!   because case and `_` are ignored.
 //!
-//! The rules are those of Porcupine's models. A cas that was refused found something else than it expected. And where reads
-//! return the empty text, as its key-value model does for a missing key, that is what an absent key returns; it is nothing here.
+//! The semantics follow Porcupine's models. A cas that was rejected found a value other than the
+//! expected one. Porcupine's key-value model returns the empty string for a missing key, so if
+//! reads return the empty string, it is treated as an absent value.
 //!
-//! The order is that of the times. **At one instant calls come before returns**, as Porcupine sorts them, so that
-//! operations which touch are concurrent; only a client's own call comes after its own return. Times are told since the
+//! Events are ordered by time. **At the same instant, calls come before returns**, as in Porcupine,
+//! so an operation that starts exactly when another ends is concurrent with it. The only exception
+//! is that a client's call comes after its own previous return. Times are reported relative to the
 //! first call.
 //!
-//! Clients need no names there, and many programs leave all of them at 0. So operations that overlap under one name are those
-//! of different clients, and as nobody knows whose the others are, each operation of such a name is a session of its own.
+//! Porcupine does not require client IDs, and many programs leave them all at 0. Overlapping
+//! operations with the same ID must therefore belong to different clients. In that case, it is also
+//! unknown which client performed the other operations with that ID, so each operation gets its own
+//! session.
 
 mod form;
 
@@ -34,7 +44,7 @@ use super::timeline::rank;
 use super::{Conventions, Format, Hints, Imported, Mistake, detect};
 use form::Form;
 
-/// An operation, understood.
+/// A parsed operation.
 #[derive(Debug)]
 struct Operation {
     client: Option<i64>,
@@ -47,14 +57,14 @@ struct Operation {
     origin: Origin,
 }
 
-/// How an operation ended, and what it returned.
+/// An operation's outcome and returned value.
 #[derive(Debug, Default)]
 struct Output {
     kind: Option<Kind>,
     returned: Option<Value>,
-    /// Why nobody knows.
+    /// The reason why the outcome is unknown.
     error: Option<String>,
-    /// Whether it says of a key whether it is there.
+    /// Whether the output states explicitly whether the key exists.
     says_existence: bool,
 }
 
@@ -68,7 +78,7 @@ impl Output {
     }
 }
 
-/// Reads operations, and orders them once all are there.
+/// A reader that collects operations and orders them once all have been read.
 #[derive(Debug)]
 pub(super) struct Reader {
     hints: Hints,
@@ -76,7 +86,7 @@ pub(super) struct Reader {
     ignored: IgnoredFields,
 }
 
-/// An end of an operation, in its place: time, then rank at that instant.
+/// The call or return of an operation, ordered by time and then by rank within that instant.
 #[derive(Debug)]
 struct End {
     time: i64,
@@ -85,7 +95,7 @@ struct End {
     operation: usize,
 }
 
-/// Who did an operation.
+/// The process and session that performed an operation.
 #[derive(Clone, Debug)]
 struct Doer {
     process: i64,
@@ -174,7 +184,8 @@ impl Reader {
         Ok(builder.into_imported(Format::Porcupine, conventions, self.ignored))
     }
 
-    /// Whether the file tells of absent keys by the empty text. Texts that grow begin with it anyway.
+    /// Returns whether the file represents absent keys by the empty string. This does not apply to
+    /// histories with appends, whose strings start out empty anyway.
     fn empty_text_is_nothing(&self) -> bool {
         let is_empty = |value: &Option<Value>| value.as_ref().and_then(Value::as_text) == Some("");
         let reads_nothing = |it: &Operation| {
@@ -184,10 +195,12 @@ impl Reader {
         self.operations.iter().any(reads_nothing) && !self.operations.iter().any(says_otherwise)
     }
 
-    /// All ends, in the order of the history, and who did each operation. See the [module](self) for ties.
+    /// Returns all calls and returns in history order, and the process and session of each
+    /// operation. See the [module](self) documentation for how ties are broken.
     fn in_order(&self) -> (Vec<End>, Vec<Doer>) {
         let mut by_client: Vec<usize> = (0..self.operations.len()).collect();
-        // A call and return at one instant come before a longer operation from there.
+        // An operation that takes no time sorts before a longer operation that starts at the same
+        // instant.
         by_client.sort_unstable_by_key(|&n| {
             let it = &self.operations[n];
             (it.client, it.call, it.returns.unwrap_or(i64::MAX), n)
@@ -220,7 +233,8 @@ impl Reader {
         (ends, doers)
     }
 
-    /// Whether any of a client's operations, sorted by their calls, began before the one before had returned.
+    /// Returns whether any of a client's operations, sorted by call time, began before the previous
+    /// operation returned.
     fn overlap(&self, own: &[usize]) -> bool {
         own.windows(2).any(|pair| {
             let (one, other) = (&self.operations[pair[0]], &self.operations[pair[1]]);
@@ -229,7 +243,8 @@ impl Reader {
     }
 }
 
-/// Gives each operation a process and a session, and its ends their ranks.
+/// The state used to assign each operation a process and a session, and to rank its call and return
+/// events.
 struct Clients<'a> {
     operations: &'a [Operation],
     next_process: i64,
@@ -243,7 +258,7 @@ impl Clients<'_> {
         self.next_process - 1
     }
 
-    /// A client that does one thing after the other.
+    /// Adds the operations of a single client that runs them sequentially.
     fn add_one(&mut self, client: i64, own: &[usize]) {
         let session = Name::Text(Cow::Owned(format!("client {client}")));
         let mut process = client;
@@ -255,13 +270,14 @@ impl Clients<'_> {
                 session: session.clone(),
             };
             if self.operations[n].output.kind == Some(Kind::Info) {
-                // It may still take effect, beside what the client does next.
+                // The operation may still take effect concurrently with the client's next
+                // operation.
                 process = self.fresh_process();
             }
         }
     }
 
-    /// Operations of nobody knows how many clients, on as few processes as can be.
+    /// Adds operations from an unknown number of clients, using as few processes as possible.
     fn add_several(&mut self, client: Option<i64>, own: &[usize]) {
         let mut free: Vec<(i64, i64)> = client
             .map(|client| (i64::MIN, client))
@@ -288,7 +304,8 @@ impl Clients<'_> {
         }
     }
 
-    /// `last` is the time and rank of the return before which the call can't come. Returns those of its own return.
+    /// Adds an operation's call and return, and returns the time and rank of the return. `last` is
+    /// the time and rank of an earlier return that the call must follow.
     fn add_ends(&mut self, n: usize, last: Option<(i64, u32)>) -> (i64, u32) {
         let operation = &self.operations[n];
         let mut last = (operation.call, rank(last, operation.call, false));
@@ -310,7 +327,7 @@ impl Clients<'_> {
 }
 
 impl Operation {
-    /// The same where the empty text and an absent key are one.
+    /// Rewrites the operation so that the empty string is treated as an absent key.
     fn without_empty_texts(&mut self) -> Result<(), Box<Mistake>> {
         let is_empty = |value: &Value| value.as_text() == Some("");
         self.output.returned.take_if(|value| is_empty(value));

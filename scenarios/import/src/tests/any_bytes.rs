@@ -1,4 +1,4 @@
-//! Any bytes are read or refused, and never panic.
+//! Checks that arbitrary bytes are either read or rejected, and never cause a panic.
 
 use proptest::prelude::*;
 

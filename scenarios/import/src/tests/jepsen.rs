@@ -1,4 +1,4 @@
-//! Jepsen's operations.
+//! Tests of the reader for Jepsen's operations.
 
 use super::*;
 

@@ -1,14 +1,16 @@
-//! Bad files: each is told with line, column and what was expected, and none becomes a history.
+//! Checks that each malformed file is rejected with a line, a column and a description of what was
+//! expected.
 
 use super::*;
 
-/// What is said of a bad file: line, column, and all of the text.
+/// Returns the line, column and full message of the error for a malformed file.
 fn bad(text: &str) -> (usize, usize, String) {
     let error = imported("bad", Hints::default(), text).expect_err("it is bad");
     (error.line, error.column, error.to_string())
 }
 
-/// The second line is bad; the first begins a write of process 0.
+/// Returns the error for a malformed `line` that follows a valid first line, in which process 0
+/// begins a write.
 fn bad_second(line: &str) -> (usize, String) {
     let first = r#"{"process":0,"type":"invoke","f":"write","key":"x","value":1,"index":4}"#;
     let (at, column, told) = bad(&format!("{first}\n{line}\n"));

@@ -1,4 +1,5 @@
-//! The readers: what they make of good files, and what they say of bad ones.
+//! Tests of the readers, covering the histories that they build from valid files and the errors
+//! that they report for invalid files.
 
 mod any_bytes;
 mod jepsen;
@@ -11,7 +12,7 @@ use seedbed_checkers::history::{Completion, HistoryEvent};
 
 use super::*;
 
-/// A history, read in pieces of a few bytes as well as at once: both must come to the same.
+/// Reads a history both at once and in pieces of a few bytes, and asserts that the results match.
 fn imported(file: &str, hints: Hints, text: &str) -> Result<Imported, ImportError> {
     let whole = read(file, hints, text.as_bytes());
     for size in [1, 7] {
@@ -38,7 +39,7 @@ fn good(text: &str) -> Imported {
     imported("h", Hints::default(), text).unwrap_or_else(|error| panic!("{error}"))
 }
 
-/// The history in short: `3: process 0 write "x" Int(1)`, one event a line.
+/// Summarises a history with one event per line, such as `3: process 0 write "x" Int(1)`.
 fn told(imported: &Imported) -> Vec<String> {
     let history = &imported.history;
     let events = (0..history.end().0).map(|place| {

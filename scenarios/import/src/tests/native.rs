@@ -1,4 +1,4 @@
-//! The native format.
+//! Tests of the reader for the native format.
 
 use seedbed_checkers::history::sketch::{Sketch, write};
 use seedbed_checkers::history::{Completion, Function, OperationId, Value};
@@ -130,7 +130,7 @@ fn what_a_history_writes_is_read_again() {
         original.operation(open).function
     );
     let lines: Vec<String> = again.json_lines().collect();
-    // Processes and sessions are numbered by their first use.
+    // Processes and sessions are renumbered in order of first use.
     let unnumbered = |line: &str| {
         let mut event: serde_json::Value = serde_json::from_str(line).expect("JSON");
         event["process"] = 0.into();

@@ -1,4 +1,4 @@
-//! Timed events are the same history in any order of their lines.
+//! Checks that timestamped events produce the same history regardless of the order of their lines.
 
 use proptest::prelude::*;
 
@@ -17,7 +17,7 @@ const LINES: [&str; 10] = [
     r#"{"process":1,"type":"invoke","f":"read","value":[2,null],"time":10,"index":8}"#,
 ];
 
-/// The events without their lines, and where the fault stands.
+/// Returns the events without their line numbers, and the position of the fault.
 fn events(text: &str) -> (Vec<String>, Place) {
     let read = good(text);
     let events = told(&read).into_iter();

@@ -1,4 +1,4 @@
-//! Porcupine's operations.
+//! Tests of the reader for Porcupine's operations.
 
 use super::*;
 
@@ -56,7 +56,8 @@ fn at_one_instant_calls_come_before_returns_but_a_clients_own_call_comes_after()
             "{{\"client\":{client},\"input\":\"read\",\"output\":null,\"call\":{call},\"return\":{returns}}}\n"
         )
     };
-    // Client 0 returns and calls again at 5, and takes no time at all then; client 1 only calls at 5.
+    // At time 5, client 0 returns and runs an operation that takes no time, while client 1 only
+    // makes a call.
     let text = operation(0, 1, 5) + &operation(0, 5, 5) + &operation(0, 5, 9) + &operation(1, 5, 6);
     let order: Vec<String> = told(&good(&text))
         .iter()
