@@ -1,8 +1,8 @@
-//! Formats a moment of a run for a sentence or a label.
+//! Formats a point in time during a run, for use in a sentence or a label.
 
 use seedbed_sim::{Instant, Span};
 
-/// A moment of the run, to the millisecond, or to the microsecond in its first 10 ms.
+/// Formats an instant to the millisecond, or to the microsecond within the first 10 ms of the run.
 pub fn moment(at: Instant) -> String {
     let grain = if at.as_nanos() < 10_000_000 {
         1_000

@@ -1,58 +1,59 @@
-//! Rows of boxes to scale: what something is made of, and how large each part is.
+//! Draws rows of boxes to scale, to show the parts of a structure and their sizes.
 //!
 //! ```text
 //!   level 0   [▒▒▒][▒▒▒]                    2 runs, 2 tables, 2 MiB
 //!   level 1   [▒▒▒▒▒▒▒][▒▒▒▒▒▒▒▒▒][▒▒▒▒]    1 run, 3 tables, 20 MiB
 //! ```
 //!
-//! All rows have one scale. A box that would be too narrow to see is drawn narrow all the same; what it is shows when one
-//! points at it, and boxes beyond what a row has room for are counted.
+//! All rows use the same scale. A box that would be too narrow to see is still drawn as a narrow
+//! box, and hovering over it shows its description. Boxes that do not fit in a row are counted but
+//! not drawn.
 
 use super::Theme;
 use super::canvas::{Anchor, Area, Canvas, Point, width};
 use super::page::{Picture, heading};
 use super::picture::{MARGIN, TEXT_SIZE, WIDE};
 
-/// A page of rows.
+/// A page that consists of rows of boxes.
 pub struct Boxes {
-    /// What it is about.
+    /// The title of the page.
     pub title: String,
-    /// A line on it.
+    /// A one-line subtitle.
     pub words: String,
-    /// What the kinds of boxes in it mean.
+    /// The meaning of each kind of box on the page.
     pub legend: Vec<(Kind, &'static str)>,
     /// The rows from top to bottom.
     pub rows: Vec<Row>,
 }
 
-/// One row.
+/// A row of boxes.
 pub struct Row {
-    /// What it is called.
+    /// The name of the row.
     pub name: String,
-    /// A line on it.
+    /// A one-line description of the row.
     pub note: String,
-    /// Its boxes from left to right.
+    /// The row's boxes, from left to right.
     pub parts: Vec<Part>,
 }
 
-/// One box.
+/// A box in a row.
 pub struct Part {
-    /// What it is.
+    /// The kind of data that the box represents.
     pub kind: Kind,
-    /// How wide it is, in whatever all rows are counted in.
+    /// The size of the box, in a unit that all rows share.
     pub size: u64,
-    /// Words that appear when a reader points at it.
+    /// The tooltip text.
     pub words: String,
 }
 
-/// What a box stands for.
+/// The kind of data that a box represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// What is in use.
+    /// Data that is in use.
     Live,
-    /// What is no more needed.
+    /// Data that is no longer needed.
     Dead,
-    /// What says that something is gone, or is on its way.
+    /// A deletion marker, or data with a pending change.
     Mark,
 }
 
@@ -71,11 +72,11 @@ const PITCH: f64 = 44.0;
 const HEIGHT: f64 = 20.0;
 const RIGHT: f64 = WIDE - MARGIN - 10.0;
 const NARROWEST: f64 = 3.0;
-/// More boxes than this have no room in a row.
+/// The maximum number of boxes in a row.
 const PARTS_MAX: usize = 250;
 
 impl Boxes {
-    /// The page as an SVG document.
+    /// Renders the page as an SVG document.
     pub fn svg(&self, theme: Theme) -> String {
         let mut canvas = Canvas::default();
         heading(&mut canvas, &self.title, &self.words);
@@ -191,7 +192,7 @@ mod tests {
             .filter(|it| it.attribute("class") == Some("ok"))
             .map(|it| it.attribute("width").unwrap().parse().unwrap())
             .collect();
-        // The first is that of the legend.
+        // The first box belongs to the legend.
         assert!((wide[1] * 3.0 - wide[2]).abs() < 4.0, "{:?}", &wide[..3]);
         assert_eq!(wide.len(), 1 + 2 + PARTS_MAX);
         assert!(svg.contains("50 more not shown"));

@@ -1,26 +1,27 @@
-//! A picture, piece by piece: shapes by class, text that knows how wide it is, and where labels still have room.
+//! Drawing primitives: shapes with style classes, text width estimation, and tracking of the free
+//! space for labels.
 
 use seedbed_text::visible;
 
-/// A place in the picture, in its units: to the right and down.
+/// A point in picture coordinates, where x increases to the right and y increases downwards.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Point {
-    /// To the right.
+    /// The horizontal coordinate, increasing to the right.
     pub x: f64,
-    /// Down.
+    /// The vertical coordinate, increasing downwards.
     pub y: f64,
 }
 
 /// A rectangle.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Area {
-    /// Its left side.
+    /// The x coordinate of the left edge.
     pub x: f64,
-    /// Its upper side.
+    /// The y coordinate of the top edge.
     pub y: f64,
-    /// From left to right.
+    /// The width of the rectangle.
     pub width: f64,
-    /// From its upper side down.
+    /// The height of the rectangle.
     pub height: f64,
 }
 
@@ -33,54 +34,54 @@ impl Area {
     }
 }
 
-/// What is painted, in the picture's units.
+/// A shape to paint, in picture coordinates.
 #[derive(Clone, Debug, PartialEq)]
 pub enum Shape {
     /// A rectangle.
     Area {
-        /// Where it is.
+        /// The position and size of the rectangle.
         area: Area,
-        /// Of its corners; zero where they are sharp.
+        /// The corner radius, or zero for square corners.
         radius: f64,
     },
     /// A rectangle whose colour fades out to the right.
     Tail(Area),
     /// A circle.
     Disc {
-        /// Its centre.
+        /// The centre of the circle.
         at: Point,
-        /// From there to its edge.
+        /// The radius of the circle.
         radius: f64,
     },
-    /// Lines, each through its points.
+    /// A set of polylines, each given by its points.
     Lines(Vec<Vec<Point>>),
-    /// A closed line through these points.
+    /// A closed polygon with the given vertices.
     Polygon(Vec<Point>),
     /// One line of text.
     Text {
-        /// Where its anchor is, on the line that letters stand on.
+        /// The position of the anchor, on the text's baseline.
         at: Point,
-        /// Which part of the text is there.
+        /// The part of the text that is placed at the anchor position.
         anchor: Anchor,
-        /// What it says. Readers see any number of blanks as one.
+        /// The text to show. Consecutive spaces are displayed as one.
         words: String,
     },
 }
 
-/// A part of a picture.
+/// An element of a picture.
 #[derive(Clone, Debug, PartialEq)]
 pub(super) enum Piece {
-    /// Shapes that belong together begin, with words that appear when a reader points at them.
+    /// The start of a group of related shapes, with the group's tooltip text.
     Group(String),
-    /// And end.
+    /// The end of a group.
     GroupEnd,
-    /// A shape with its classes, which say how it looks.
+    /// A shape and the classes that determine its appearance.
     Shape { class: String, shape: Shape },
-    /// The text of the document goes on in a new line.
+    /// A line break in the source of the SVG document.
     LineEnd,
 }
 
-/// The pieces so far, in the order in which they are painted.
+/// The pieces drawn so far, in painting order.
 #[derive(Debug, Default)]
 pub struct Canvas {
     pieces: Vec<Piece>,
@@ -96,12 +97,12 @@ impl Canvas {
         self.pieces.push(Piece::Shape { class, shape });
     }
 
-    /// Ends a line of the document.
+    /// Adds a line break to the source of the SVG document.
     pub fn end_line(&mut self) {
         self.pieces.push(Piece::LineEnd);
     }
 
-    /// Shapes that belong together, with words that appear when a reader points at them.
+    /// Draws a group of related shapes, with `words` as its tooltip.
     pub(super) fn group(&mut self, words: &str, draw: impl FnOnce(&mut Self)) {
         self.pieces.push(Piece::Group(words.to_owned()));
         draw(self);
@@ -117,7 +118,7 @@ impl Canvas {
         self.push(class, Shape::Area { area, radius });
     }
 
-    /// An area that fades out.
+    /// Draws a rectangle that fades out.
     pub(super) fn tail(&mut self, area: Area) {
         self.push("tail", Shape::Tail(area));
     }
@@ -131,14 +132,14 @@ impl Canvas {
         self.push(class, Shape::Polygon(points.to_vec()));
     }
 
-    /// A line through all the points; nothing where there is none.
+    /// Draws a line through all the points, or nothing if there are no points.
     pub(super) fn path(&mut self, class: &str, points: &[Point]) {
         if !points.is_empty() {
             self.push(class, Shape::Lines(vec![points.to_vec()]));
         }
     }
 
-    /// The head of an arrow that comes from `from` and ends at `to`.
+    /// Draws the head of an arrow that runs from `from` to `to`.
     pub(super) fn head(&mut self, class: &str, from: Point, to: Point, size: f64) {
         let (dx, dy) = (to.x - from.x, to.y - from.y);
         let length = (dx * dx + dy * dy).sqrt();
@@ -169,13 +170,14 @@ impl Canvas {
         }
     }
 
-    /// Slanting lines over an area.
+    /// Fills an area with diagonal hatching.
     pub(super) fn hatch(&mut self, class: &str, area: Area) {
         const STEP: f64 = 9.0;
         let mut lines = Vec::new();
         let mut x = area.x - area.height;
         while x < area.x + area.width {
-            // From the bottom up to the right, cut off at both sides of the area.
+            // Each line rises from the bottom to the right, and is clipped at both sides of the
+            // area.
             let left = x.max(area.x);
             let right = (x + area.height).min(area.x + area.width);
             if right > left {
@@ -200,7 +202,8 @@ impl Canvas {
     }
 }
 
-/// Text without control characters, most of which XML can't hold: they are written out, and white space is a blank.
+/// Removes the control characters from a text, because XML cannot contain most of them. Whitespace
+/// characters become spaces, and the others are written as visible escapes.
 pub(super) fn readable(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in text.chars() {
@@ -213,18 +216,19 @@ pub(super) fn readable(text: &str) -> String {
     out
 }
 
-/// Which part of a text stands at its place.
+/// The part of a text label that is aligned with the label's position.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Anchor {
-    /// Its left end.
+    /// The left end of the text.
     Start,
-    /// Its middle.
+    /// The middle of the text.
     Middle,
-    /// Its right end.
+    /// The right end of the text.
     End,
 }
 
-/// About how wide a text is at a size, whatever sans-serif font the reader has: rather too wide than too narrow.
+/// Estimates the width of a text at the given font size, for any sans-serif font. The estimate errs
+/// on the wide side.
 pub(super) fn width(text: &str, size: f64) -> f64 {
     let ems: f64 = text
         .chars()
@@ -233,7 +237,7 @@ pub(super) fn width(text: &str, size: f64) -> f64 {
             'f' | 't' | 'r' | '(' | ')' | '-' | '"' => 0.43,
             'm' | 'w' | 'M' | 'W' | '→' | '…' | '⇄' | '=' => 0.9,
             c if c.is_ascii_uppercase() => 0.72,
-            // It is written out.
+            // A control character is shown as an escape, which is wider.
             c if visible::acts(c) => 2.4,
             c if c.is_ascii() => 0.63,
             _ => 1.0,
@@ -242,7 +246,7 @@ pub(super) fn width(text: &str, size: f64) -> f64 {
     ems * size
 }
 
-/// Breaks a text into lines of at most `width_max`, at blanks.
+/// Wraps a text at spaces into lines no wider than `width_max`.
 pub fn wrap(text: &str, size: f64, width_max: f64) -> Vec<String> {
     let mut lines = vec![String::new()];
     for word in text.split_whitespace() {
@@ -259,7 +263,7 @@ pub fn wrap(text: &str, size: f64, width_max: f64) -> Vec<String> {
     lines
 }
 
-/// What labels and marks have taken, and how many labels found no room.
+/// The areas occupied by labels and marks, and the number of labels that did not fit.
 #[derive(Debug, Default)]
 pub(super) struct Room {
     taken: Vec<Area>,
@@ -272,7 +276,7 @@ impl Room {
         self.taken.push(area);
     }
 
-    /// Takes the first of some areas that is free; counts a label as left out where none is.
+    /// Occupies the first free area among `areas`. If none is free, counts the label as omitted.
     pub(super) fn take(&mut self, areas: impl IntoIterator<Item = Area>) -> Option<Area> {
         let free = |area: &Area| !self.taken.iter().any(|taken| taken.meets(area));
         let found = areas.into_iter().find(free);

@@ -1,4 +1,5 @@
-//! Below the lanes: what the witness proves, what the signs mean, and what is left out.
+//! Draws the caption below the lanes, which consists of the explanation of the violation, the
+//! legend and a list of omissions.
 
 use std::collections::BTreeSet;
 
@@ -9,7 +10,7 @@ use super::thin::Kept;
 
 const LINE: f64 = 18.0;
 const SIZE: f64 = 12.0;
-/// More faults than this are counted, not listed.
+/// The maximum number of faults to list. Any further faults are counted but not listed.
 const FAULTS_MAX: usize = 6;
 
 /// Draws everything below the lanes, from `top` down. Returns the picture's height.
@@ -33,7 +34,7 @@ pub(super) fn draw(
     pen.y
 }
 
-/// What a person hears who can't see the picture.
+/// Returns the description of the picture for screen readers.
 pub(super) fn description(scene: &Scene) -> String {
     let lanes: Vec<&str> = scene.lanes.iter().map(|lane| lane.name.as_str()).collect();
     let lost = scene
@@ -91,7 +92,7 @@ pub(super) fn count(count: usize, one: &str, many: &str) -> String {
     }
 }
 
-/// What the picture does not show, a line each.
+/// Describes what the picture omits, one line per kind of omission.
 fn left_out(scene: &Scene, kept: &Kept<'_>, labels: usize) -> Vec<String> {
     let mut lines = Vec::new();
     if kept.every > 1 {
@@ -134,14 +135,14 @@ fn ordinal(number: u32) -> String {
     format!("{number}{ending}")
 }
 
-/// Writes downwards.
+/// A cursor that writes text down the page.
 pub(super) struct Pen<'a> {
     pub(super) canvas: &'a mut Canvas,
     pub(super) y: f64,
 }
 
 impl Pen<'_> {
-    /// A text, broken into lines, `indent` from the margin.
+    /// Writes a wrapped paragraph, indented from the margin by `indent`.
     pub(super) fn paragraph(&mut self, class: &str, text: &str, indent: f64) {
         let x = MARGIN + indent;
         for line in wrap(text, SIZE, WIDE - MARGIN - x) {
@@ -152,7 +153,8 @@ impl Pen<'_> {
         }
     }
 
-    /// The story of a witness, with the numbers that its operations have in the picture.
+    /// Writes the explanation of a witness, giving its operations the same numbers as in the
+    /// picture.
     pub(super) fn told(&mut self, heading: &str, story: &[String], operations: usize) {
         self.paragraph("strong red", heading, 0.0);
         self.y += 3.0;
@@ -165,14 +167,15 @@ impl Pen<'_> {
                 badge(self.canvas, at, index + 1);
             }
             let text = line.trim();
-            // What proves it has a number; why it does follows.
+            // The numbered lines are the operations that form the proof. The remaining lines
+            // explain the proof.
             let class = if index < operations { "" } else { "quiet" };
             self.paragraph(class, text, 28.0);
             self.y += if index < operations { 3.0 } else { 0.0 };
         }
     }
 
-    /// The witness, and what else fell.
+    /// Writes the explanation of the witness, and mentions any other violations.
     fn story(&mut self, scene: &Scene) {
         let Some(focus) = &scene.focus else { return };
         let heading = format!("{} is violated: {}", focus.guarantee, focus.summary);
@@ -212,7 +215,7 @@ impl Pen<'_> {
         self.y += 8.0;
     }
 
-    /// The signs that a picture holds, and no others.
+    /// Draws the legend, which lists only the symbols that appear in the picture.
     pub(super) fn legend(&mut self, signs: Vec<(Sign, &'static str)>) {
         let mut x = MARGIN;
         for (sign, words) in signs {
@@ -235,7 +238,7 @@ impl Pen<'_> {
     }
 }
 
-/// A sign of the legend.
+/// A symbol in the legend.
 #[derive(Clone, Copy)]
 pub(super) enum Sign {
     Bar(&'static str),

@@ -1,4 +1,5 @@
-//! Line charts, one below the other, over one axis: how several measures of several things change together.
+//! Stacked line charts with a shared horizontal axis, which show how several measures change
+//! together for several subjects.
 //!
 //! ```text
 //!   write amplification                    ── levelled  ╌╌ size-tiered
@@ -8,36 +9,37 @@
 //!    …
 //! ```
 //!
-//! Lines differ by their dashes as well as by their colours.
+//! Lines are distinguished by dash pattern as well as by colour.
 
 use super::Theme;
 use super::canvas::{Anchor, Canvas, Point, width};
 use super::page::{Picture, heading};
 use super::picture::{MARGIN, WIDE};
 
-/// The charts of one page.
+/// A page of charts.
 pub struct Charts<'a> {
-    /// What they are about.
+    /// The title of the page.
     pub title: &'a str,
-    /// A line on it.
+    /// A one-line subtitle.
     pub words: &'a str,
-    /// What the horizontal axis counts.
+    /// The label of the horizontal axis.
     pub axis: &'a str,
-    /// What the lines stand for, the same in every panel; four at most.
+    /// The names of the lines, which are the same in every panel. There are at most four.
     pub lines: Vec<&'a str>,
     /// The panels from top to bottom.
     pub panels: Vec<Panel<'a>>,
 }
 
-/// One chart.
+/// A single chart.
 pub struct Panel<'a> {
-    /// What it shows, with its unit.
+    /// The quantity that the chart shows, including its unit.
     pub title: &'a str,
-    /// The points of each line, in the order of [`Charts::lines`], from left to right. None is below zero.
+    /// The points of each line from left to right, with the lines in the order of
+    /// [`Charts::lines`]. No value is negative.
     pub lines: Vec<Vec<(f64, f64)>>,
 }
 
-/// How lines look, in turn.
+/// The style classes that are assigned to the lines in turn.
 const LOOKS: [&str; 4] = [
     "set-off",
     "fault-line dashed",
@@ -46,14 +48,14 @@ const LOOKS: [&str; 4] = [
 ];
 const TOP: f64 = 84.0;
 const PANEL_HEIGHT: f64 = 110.0;
-/// From one panel to the next.
+/// The vertical distance from one panel to the next.
 const PITCH: f64 = PANEL_HEIGHT + 46.0;
-/// Left of the axis stand its numbers.
+/// The x coordinate of the vertical axis, which leaves room for its labels on the left.
 const LEFT: f64 = MARGIN + 64.0;
 const RIGHT: f64 = WIDE - MARGIN - 10.0;
 
 impl Charts<'_> {
-    /// The page as an SVG document.
+    /// Renders the page as an SVG document.
     pub fn svg(&self, theme: Theme) -> String {
         let mut canvas = Canvas::default();
         heading(&mut canvas, self.title, self.words);
@@ -93,7 +95,7 @@ impl Charts<'_> {
         canvas.end_line();
     }
 
-    /// The last value of every line, for those who can't see the picture.
+    /// Returns a description for screen readers that gives the last value of every line.
     fn description(&self) -> String {
         let mut words = format!("{}. {}.", self.title, self.words);
         for panel in &self.panels {
@@ -147,7 +149,7 @@ impl Panel<'_> {
     }
 }
 
-/// The least of 1, 2, 5, 10, 20 … that is no smaller.
+/// Rounds `highest` up to the next number in the series 1, 2, 5, 10, 20 and so on.
 fn nice(highest: f64) -> f64 {
     let mut bound = 1.0;
     loop {
@@ -160,7 +162,7 @@ fn nice(highest: f64) -> f64 {
     }
 }
 
-/// A number as an axis has it.
+/// Formats a number as an axis label.
 fn short(value: f64) -> String {
     let (scaled, unit) = match value {
         _ if value >= 1e9 => (value / 1e9, " G"),
@@ -208,7 +210,8 @@ mod tests {
             desc.unwrap().text(),
             Some("a < b. words. height, at the end: one 4, two 3.")
         );
-        // The first line goes from the lower left corner to four fifths of the height, as the axis ends at 5.
+        // The vertical axis ends at 5, so the first line runs from the lower left corner up to four
+        // fifths of the chart's height.
         let line = document
             .descendants()
             .filter(|it| it.attribute("class") == Some("set-off"))

@@ -1,6 +1,7 @@
-//! A finished picture: shapes as data, and the SVG document that holds them.
+//! A finished picture, stored as shapes, and its conversion to an SVG document.
 //!
-//! Every shape carries its look in plain attributes, which all renderers understand. Classes only say what a shape means.
+//! Every shape's appearance is given in plain attributes, which all renderers support. Classes only
+//! indicate what a shape means.
 
 use std::fmt::Write;
 
@@ -8,23 +9,23 @@ use super::canvas::{Anchor, Area, Canvas, Piece, Point, Shape, readable};
 use super::picture::{MARGIN, WIDE};
 use super::style::{DEFAULT_FONT_SIZE, Look, Paint, Pen, Theme, adaptive_sheet, look};
 
-/// A picture that is yet to be written as SVG, or painted.
+/// A picture that can be written as SVG or painted.
 #[derive(Clone, Debug, PartialEq)]
 pub struct Picture {
     title: String,
-    /// For those who can't see it.
+    /// A description for screen readers.
     description: String,
     height: f64,
     pieces: Vec<Piece>,
     is_timeline: bool,
 }
 
-/// What is behind everything else.
+/// The style class of the background.
 const PAPER: &str = "paper";
 const PAPER_RADIUS: f64 = 8.0;
 
 impl Picture {
-    /// A picture of what is on the canvas.
+    /// Creates a picture from the contents of a canvas.
     #[doc(hidden)]
     pub fn new(title: &str, description: String, height: f64, canvas: Canvas) -> Self {
         Self {
@@ -36,7 +37,7 @@ impl Picture {
         }
     }
 
-    /// The same picture with the styles that only timelines need.
+    /// Marks the picture as a timeline, which adds the styles that only timelines need.
     pub(super) fn of_timeline(self) -> Self {
         Self {
             is_timeline: true,
@@ -44,13 +45,14 @@ impl Picture {
         }
     }
 
-    /// Its width and height, in its units.
+    /// Returns the width and height in picture units.
     pub fn size(&self) -> (f64, f64) {
-        // As many as the document says.
+        // The height is rounded to match the size that the SVG document declares.
         (WIDE, self.height.round_ties_even())
     }
 
-    /// All shapes with their looks, in the order in which they are painted. [`Theme::Auto`] is the light one here.
+    /// Returns all shapes and their styles in painting order. [`Theme::Auto`] is treated as the
+    /// light theme.
     pub fn shapes(&self, theme: Theme) -> impl Iterator<Item = (Look, Shape)> + '_ {
         let (width, height) = self.size();
         let area = Area {
@@ -72,7 +74,7 @@ impl Picture {
         std::iter::once(paper).chain(pieces)
     }
 
-    /// The picture as an SVG document.
+    /// Renders the picture as an SVG document.
     pub fn svg(&self, theme: Theme) -> String {
         let mut shapes = String::new();
         for piece in &self.pieces {
@@ -91,7 +93,7 @@ impl Picture {
             Theme::Light | Theme::Dark => ("", String::new()),
         };
         let paper = attributes(PAPER, &look(PAPER, theme));
-        // An empty line would end a timeline within Markdown.
+        // An empty line would cut short a timeline that is embedded in Markdown.
         while self.is_timeline && shapes.contains("\n\n") {
             shapes = shapes.replace("\n\n", "\n");
         }
@@ -107,7 +109,8 @@ impl Picture {
     }
 }
 
-/// A heading, and a line below it. What follows begins at about 80.
+/// Draws a heading and a subtitle. The content below them should start at a y coordinate of
+/// about 80.
 pub fn heading(canvas: &mut Canvas, title: &str, words: &str) {
     let at = |y| Point { x: MARGIN, y };
     canvas.text("h1", at(32.0), Anchor::Start, title);
@@ -115,7 +118,7 @@ pub fn heading(canvas: &mut Canvas, title: &str, words: &str) {
     canvas.end_line();
 }
 
-// Writing to a string can't fail.
+// Writing to a string cannot fail.
 fn write_piece(out: &mut String, piece: &Piece, theme: Theme) {
     let _ = match piece {
         Piece::Group(words) => write!(out, "<g><title>{}</title>", escape(words)),
@@ -170,7 +173,8 @@ fn write_shape(out: &mut String, class: &str, shape: &Shape, theme: Theme) -> st
                 number(at.y),
                 escape(words)
             );
-            // A halo is a copy of the text behind it, because not every renderer knows `paint-order`.
+            // A halo is drawn as a copy behind the text, because not every renderer supports
+            // `paint-order`.
             if let Some(pen) = look.stroke.filter(|_| look.has_halo) {
                 let (stroke, font) = (stroke(pen), font(&look));
                 write!(
@@ -183,7 +187,7 @@ fn write_shape(out: &mut String, class: &str, shape: &Shape, theme: Theme) -> st
     }
 }
 
-/// The gradient with which an operation of unknown outcome fades out on a timeline.
+/// Returns the gradient that fades out an operation with an unknown outcome on a timeline.
 fn tail_gradient(theme: Theme) -> String {
     let stops = [0, 1].map(|offset| {
         let paint = look(&format!("tail-{offset}"), theme)
@@ -202,7 +206,8 @@ fn tail_gradient(theme: Theme) -> String {
     )
 }
 
-/// Pictures on one page share their identifiers, so each theme needs its own.
+/// Returns the ID of the gradient. Pictures on the same page share IDs, so each theme needs its
+/// own.
 fn tail_id(theme: Theme) -> &'static str {
     match theme {
         Theme::Auto => "sbd-tail",
@@ -211,7 +216,7 @@ fn tail_id(theme: Theme) -> &'static str {
     }
 }
 
-/// The attributes of a shape, without its halo.
+/// Returns the SVG attributes of a shape, excluding its halo.
 fn attributes(class: &str, look: &Look) -> String {
     let fill = look.fill.map_or("none".to_owned(), hex);
     let mut text = format!("class=\"{class}\" fill=\"{fill}\"");
@@ -269,7 +274,7 @@ fn path_of(points: &[Point]) -> String {
     path
 }
 
-/// A coordinate with one decimal, and none where it is whole.
+/// Formats a coordinate with one decimal place, or with none if it is a whole number.
 fn number(value: f64) -> String {
     let text = format!("{value:.1}");
     let text = text.strip_suffix(".0").unwrap_or(&text);
@@ -280,7 +285,7 @@ fn number(value: f64) -> String {
     }
 }
 
-/// Text as XML holds it.
+/// Escapes text for XML.
 fn escape(text: &str) -> String {
     let mut out = String::with_capacity(text.len());
     for c in readable(text).chars() {

@@ -1,4 +1,4 @@
-//! From facts to places: everything in a window as shapes.
+//! Lays out the contents of a time window as shapes.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,30 +14,30 @@ use super::{caption, sections, thin};
 use crate::moment;
 use crate::view::ProtocolSection;
 
-/// The picture's width; its height follows from what is in it.
+/// The width of the picture. The height depends on the contents.
 pub const WIDE: f64 = 1_200.0;
-/// Left and right of everything.
+/// The left and right margin.
 pub const MARGIN: f64 = 20.0;
 pub(super) const TEXT_SIZE: f64 = 12.0;
 const SMALL_SIZE: f64 = 11.0;
-/// Of a lane's bars, above and below its line.
+/// The distance that a bar extends above and below its lane's line.
 const BAR_HALF: f64 = 8.0;
-/// From a line's middle to the strip that marks a fault on it.
+/// The distance from the middle of a lane's line to the strip that marks a fault on that lane.
 const STRIP: f64 = 13.0;
 
-/// What is written beside something, if there is room.
+/// A piece of text that is drawn next to a shape if there is room.
 struct Label {
-    /// The lower, the sooner it is placed.
+    /// The label's priority. Labels with a lower rank are placed first.
     rank: u8,
     words: String,
     class: &'static str,
     size: f64,
-    /// Where its text could begin, the best place first.
+    /// The candidate start positions for the text, best first.
     spots: Vec<Point>,
 }
 
 impl Label {
-    /// About how wide it is; bold letters are wider.
+    /// Estimates the width of the label, allowing for bold text being wider.
     fn width(&self) -> f64 {
         let bold = if self.class.contains("strong") {
             1.1
@@ -48,25 +48,27 @@ impl Label {
     }
 }
 
-/// More messages or operations than this, and those of no interest get no label, or one row of them.
+/// The number of messages or operations above which fewer labels are drawn. Unimportant messages
+/// then get no label, and unimportant operations get a single row of labels.
 const LABELLED_MAX: usize = 70;
-/// Labels of messages that belong to no operation.
+/// The maximum number of background messages (those that belong to no operation) that can all be
+/// labelled. If there are more, only the lost ones are labelled.
 const BACKGROUND_LABELLED_MAX: usize = 6;
 
-/// A picture in the making.
+/// A picture that is being drawn.
 struct Drawing<'a> {
     scene: &'a Scene,
     places: Places,
     canvas: Canvas,
     room: Room,
     labels: Vec<Label>,
-    /// How many messages there are of each part, to be drawn.
+    /// The number of messages to draw for each `Part`.
     counts: BTreeMap<Part, usize>,
-    /// The losses that have a label.
+    /// The message losses that already have a label.
     losses: BTreeSet<(&'static str, usize, &'static str)>,
 }
 
-/// Everything in the scene at its place, with `sections` below it.
+/// Draws the scene, with `sections` below it.
 pub fn draw(scene: &Scene, scale: Scale, sections: &[ProtocolSection]) -> Picture {
     let mut drawing = Drawing {
         scene,
@@ -157,7 +159,7 @@ impl Drawing<'_> {
             self.canvas
                 .line("grid", Point { x, y: top }, Point { x, y: bottom });
             let spot = Point { x, y: top - 6.0 };
-            // A label must not stick out, or run into the previous one.
+            // A label must not extend past the edge or overlap the previous label.
             let half = width(&words, SMALL_SIZE) / 2.0;
             if x - half >= free_from && x + half <= WIDE - 4.0 {
                 free_from = x + half + 8.0;
@@ -174,7 +176,8 @@ impl Drawing<'_> {
             let x = left - 12.0;
             self.canvas
                 .text("strong", Point { x, y: y + 1.0 }, Anchor::End, &lane.name);
-            // Where the leader can change, a lane says itself when it leads.
+            // If the leader can change, the lane's line shows when the node is the leader, so no
+            // role label is needed.
             let tells_role = self.scene.reigns.is_empty() && !lane.is_client;
             if tells_role && lane.role != lane.name {
                 let below = Point { x, y: y + 14.0 };
@@ -187,7 +190,8 @@ impl Drawing<'_> {
         }
     }
 
-    /// Who leads has a thick line, which is dashed from where another has deposed it.
+    /// Draws a thick line for each leadership term. The line is dashed from the point at which the
+    /// leader was deposed.
     fn reigns(&mut self) {
         for reign in &self.scene.reigns {
             let places = &self.places;
@@ -245,7 +249,7 @@ impl Drawing<'_> {
         for (index, fault) in self.scene.faults.iter().enumerate() {
             let words = format!("{}, {} to {}", fault.what, fault.from, fault.to);
             let places = &self.places;
-            // Strips of faults that hold at once lie below each other.
+            // The strips of simultaneous faults are stacked vertically.
             let level = self.scene.faults[..index]
                 .iter()
                 .filter(|other| other.from < fault.to && fault.from < other.to)
@@ -270,7 +274,8 @@ impl Drawing<'_> {
                 class: "halo small strong orange",
                 size: SMALL_SIZE * 1.1,
                 spots: match fault.group {
-                    // Above a strip there is the line itself.
+                    // The lane's line is directly above the fault's strip, so label positions below
+                    // the strip are preferred.
                     Group::Links | Group::Clocks | Group::Disks => vec![
                         Point { x, y: below },
                         Point { x, y: below + 13.0 },
@@ -335,7 +340,7 @@ impl Drawing<'_> {
             End::Lost(_) | End::Arrived { .. } => "",
         };
         if matches!(message.end, End::Lost(_)) && !ends_later {
-            // A cross must be seen.
+            // Labels must not cover the cross that marks a lost message.
             self.room.keep(Area {
                 x: to.x - 6.0,
                 y: to.y - 6.0,
@@ -356,7 +361,7 @@ impl Drawing<'_> {
                         9.0
                     };
                     canvas.head(head, from, to, size);
-                    // It waits at its receiver until that is free.
+                    // The message waits at the receiver until the receiver is free.
                     let until = places.x_within(handled_at);
                     if until > to.x + 1.0 {
                         let end = Point { x: until, y: to.y };
@@ -375,7 +380,8 @@ impl Drawing<'_> {
         let count = self.counts.get(&message.part).copied().unwrap_or(0);
         let words = match message.end {
             End::Lost(reason) => {
-                // One label for all that were lost in one way, if they are many.
+                // If there are many losses, all messages that were lost in the same way share one
+                // label.
                 let loss = (message.about, message.to, reason.name());
                 if !self.losses.insert(loss) && !is_told && self.losses_are_many() {
                     return;
@@ -415,7 +421,8 @@ impl Drawing<'_> {
             size: SMALL_SIZE,
             spots: Vec::new(),
         };
-        // A loss is described where it happened. Halfway there may be another node's line.
+        // A loss is labelled where it happened, because the midpoint may fall on another node's
+        // line.
         let from = if is_lost {
             let share = (self.places.pitch * 0.7 / (to.y - from.y).abs()).min(1.0);
             Point {
@@ -451,7 +458,8 @@ impl Drawing<'_> {
         }
     }
 
-    /// A long note gets no label if a table below the picture says the same more clearly.
+    /// Draws the notes. A long note gets no label if a table below the picture gives the same
+    /// information more clearly.
     fn notes(&mut self, labels_long_notes: bool) {
         for note in &self.scene.notes {
             let at = self.places.at(note.lane, note.at);
@@ -493,7 +501,7 @@ impl Drawing<'_> {
     }
 
     fn operations(&mut self) {
-        // Those of the witness come last, on top.
+        // The witness's operations are drawn last, so that they appear on top.
         let (plain, proof): (Vec<&Bar>, Vec<&Bar>) = self
             .scene
             .operations
@@ -543,7 +551,7 @@ impl Drawing<'_> {
                 y: text_y,
             });
         } else {
-            // Nothing else is written on a bar.
+            // Other labels must not cover the bar.
             self.room.keep(area);
             label.class = if is_proof { "halo strong" } else { "halo" };
             let rows: &[f64] = match self.scene.operations.len() > LABELLED_MAX && !is_proof {
@@ -603,7 +611,7 @@ impl Drawing<'_> {
         });
     }
 
-    /// Writes the labels that find room, the important ones first.
+    /// Draws the labels that fit, in order of importance.
     fn place_labels(&mut self) {
         let mut labels = std::mem::take(&mut self.labels);
         labels.sort_by_key(|label| label.rank);
@@ -633,7 +641,7 @@ impl Drawing<'_> {
     }
 }
 
-/// A numbered disc, which the caption takes up.
+/// Draws a numbered disc that the caption refers to.
 pub(super) fn badge(canvas: &mut Canvas, at: Point, number: usize) {
     canvas.disc("badge", at, 9.0);
     let below = Point {
@@ -643,8 +651,8 @@ pub(super) fn badge(canvas: &mut Canvas, at: Point, number: usize) {
     canvas.text("badge-text", below, Anchor::Middle, &number.to_string());
 }
 
-/// The stretches of lanes that a fault marks: all of a node's line where the node is struck, a strip below it where
-/// something else is.
+/// Returns the lane areas that mark a fault. A fault in the node itself covers the node's line, and
+/// any other fault is drawn as a strip below the line.
 fn fault_areas(fault: &FaultSpan, places: &Places, level: f64) -> Vec<Area> {
     let span = (fault.from, fault.to);
     let area = |lane: &usize| match fault.group {
@@ -660,7 +668,8 @@ fn fault_areas(fault: &FaultSpan, places: &Places, level: f64) -> Vec<Area> {
     fault.lanes.iter().map(area).collect()
 }
 
-/// Lines that join the strips of a fault between nodes, where it begins and where it ends.
+/// For a fault that affects several nodes, draws lines that connect the fault's strips at its start
+/// and its end.
 fn join(canvas: &mut Canvas, fault: &FaultSpan, places: &Places, areas: &[Area]) {
     let (first, last) = (areas[0], areas[areas.len() - 1]);
     for at in [fault.from, fault.to] {

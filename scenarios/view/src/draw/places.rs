@@ -1,4 +1,5 @@
-//! Where things are: instants from left to right, lanes from top to bottom, and the ways between them.
+//! The layout of a diagram: instants from left to right, lanes from top to bottom, and message
+//! paths between the lanes.
 
 use seedbed_sim::{DropReason, Instant, Span};
 
@@ -8,7 +9,7 @@ use super::scale::Scale;
 use super::scene::{End, Message, Scene};
 use crate::view::ticks;
 
-/// Where lanes and instants are.
+/// The mapping from lanes and instants to picture coordinates.
 pub(super) struct Places {
     pub(super) left: f64,
     pub(super) right: f64,
@@ -37,12 +38,12 @@ impl Places {
         }
     }
 
-    /// Where an instant is, also outside the window.
+    /// Returns the x coordinate of an instant, even if it lies outside the window.
     pub(super) fn x(&self, at: Instant) -> f64 {
         self.left + self.scale.share(at) * (self.right - self.left)
     }
 
-    /// Where an instant is, or the edge that it lies beyond.
+    /// Returns the x coordinate of an instant, clamped to the window.
     pub(super) fn x_within(&self, at: Instant) -> f64 {
         self.x(at).clamp(self.left, self.right)
     }
@@ -58,7 +59,8 @@ impl Places {
         self.lanes.last().copied().unwrap_or(self.axis) + self.pitch.min(60.0) * 0.55
     }
 
-    /// A stretch of a lane, so high above and below its line.
+    /// Returns the area of a lane between two instants, extending `half` above and below the lane's
+    /// line.
     pub(super) fn stretch(&self, lane: usize, (from, to): (Instant, Instant), half: f64) -> Area {
         let (left, right) = (self.x_within(from), self.x_within(to));
         Area {
@@ -70,13 +72,13 @@ impl Places {
     }
 }
 
-/// A message's way, also outside the window.
+/// The path of a message, including any part outside the window.
 pub(super) struct Route {
     from: Point,
     pub(super) to: Point,
 }
 
-/// Where a lost message ends.
+/// The point at which the arrow of a lost message ends.
 enum Grave {
     Sender,
     Way,
@@ -102,7 +104,7 @@ impl Route {
         let to = match message.end {
             End::Arrived { .. } => arrives,
             End::OnItsWay => Point {
-                // It is not known when it would arrive.
+                // The arrival time is unknown.
                 x: arrives.x.max(from.x + 20.0),
                 ..arrives
             },
@@ -112,7 +114,8 @@ impl Route {
                     x: arrives.x + 8.0,
                     y: from.y + (arrives.y - from.y) * 0.15,
                 },
-                // What is lost on its way may be known to be lost at once: it still goes a little way.
+                // A message that is lost in transit may be recorded as lost immediately, but its
+                // arrow still gets a minimum length.
                 Grave::Way => Point {
                     x: arrives.x.max(from.x + 14.0),
                     y: from.y + (arrives.y - from.y) * 0.55,
@@ -122,7 +125,7 @@ impl Route {
         Self { from, to }
     }
 
-    /// The part of it that lies in the window.
+    /// Returns the part of the path that lies inside the window.
     pub(super) fn visible(&self, places: &Places) -> Option<(Point, Point)> {
         let (from, to) = (self.from, self.to);
         if to.x < places.left || from.x > places.right {
@@ -146,12 +149,14 @@ impl Route {
     }
 }
 
-/// The distance between two ticks of the axis: a round step, so that there are at most ten.
+/// Returns the distance between axis ticks, which is a round number chosen so that there are at
+/// most ten steps.
 pub(super) fn tick_step(span_nanos: u64) -> u64 {
     ticks::step(span_nanos / 11 + 1)
 }
 
-/// An instant with as many decimals as its step needs, or in days, hours and minutes if it or its step is long.
+/// Formats an instant with as many decimal places as the step requires. If the instant or the step
+/// is large, uses days, hours and minutes instead.
 pub(super) fn tick_label(nanos: u64, step: u64) -> String {
     if nanos >= Span::LONG.as_nanos() || step >= Span::from_secs(60).as_nanos() {
         return ticks::clock_label(nanos);
@@ -174,11 +179,13 @@ pub(super) fn tick_label(nanos: u64, step: u64) -> String {
     format!("{whole}.{part:0decimals$} {name}")
 }
 
-/// Where a label of a line could begin, along it and on either side, but not right of `x_max`.
+/// Returns candidate start positions for the label of a line. They lie along both sides of the
+/// line, and never to the right of `x_max`.
 pub(super) fn beside(from: Point, to: Point, x_max: f64) -> Vec<Point> {
     let (dx, dy) = (to.x - from.x, to.y - from.y);
     let is_flat = dy.abs() < dx.abs() * 0.25;
-    // To the right of a steep line, where it leaves room; above or below a flat one.
+    // A steep line gets its label to the right, on the side that leaves room. A flat line gets its
+    // label above or below.
     let (near, far) = match (is_flat, dy > 0.0) {
         (true, _) => ((0.0, -5.0), (0.0, 13.0)),
         (false, true) => ((6.0, -1.0), (6.0, 11.0)),

@@ -1,32 +1,33 @@
 //! The time axis of a space-time diagram.
 //!
-//! Operations take milliseconds and may lie seconds apart. To scale, their messages would be vertical lines on top of each other. A fitted
-//! axis therefore shortens each long wait between two events, and marks it.
+//! Operations take milliseconds but may be seconds apart. Drawn to scale, their messages would be
+//! overlapping vertical lines. A fitted axis therefore shortens and marks each long wait between
+//! two events.
 
 use seedbed_sim::Instant;
 
 use super::scene::{End, Part, Scene};
 
-/// A typical message should cover at least this share of the width.
+/// The minimum fraction of the width that a typical message should cover.
 const SLANT_MIN: f64 = 0.006;
 
-/// A wait is long from this many typical delays on, and is then as wide as this many.
+/// The threshold above which a wait is shortened, as a multiple of the typical message delay.
 const LONG_WAIT: u64 = 3;
 const SHORTENED_WAIT: f64 = 1.5;
 
-/// With more long waits than this, their marks would fill the picture.
+/// The maximum number of waits to shorten. With more, their marks would fill the picture.
 const WAITS_MAX: usize = 40;
 
-/// Maps instants to shares of the width, in straight pieces.
+/// A piecewise linear map from instants to fractions of the width.
 pub struct Scale {
-    /// Where pieces begin and end, in order, from share 0 to 1.
+    /// The endpoints of the pieces, in order from fraction 0 to 1.
     points: Vec<(Instant, f64)>,
-    /// The pieces that are shortened, by the index of their first point.
+    /// The shortened pieces, each identified by the index of its first point.
     shortened: Vec<usize>,
 }
 
 impl Scale {
-    /// An axis on which distance is proportional to time.
+    /// Creates a scale on which distance is proportional to time.
     pub fn linear(scene: &Scene) -> Self {
         Self {
             points: vec![(scene.from, 0.0), (scene.to, 1.0)],
@@ -34,7 +35,8 @@ impl Scale {
         }
     }
 
-    /// Linear if messages are slanted that way, or if shortening the waits does not help.
+    /// Creates a scale that shortens long waits. The scale stays linear if messages are already
+    /// slanted enough, or if shortening would not help.
     pub fn fitted(scene: &Scene) -> Self {
         let messages = scene
             .messages
@@ -82,7 +84,8 @@ impl Scale {
         Self { points, shortened }
     }
 
-    /// Where an instant is. Outside the window, the nearest piece goes on.
+    /// Returns the position of `at` as a fraction of the width. Outside the window, the nearest
+    /// piece is extrapolated.
     pub(super) fn share(&self, at: Instant) -> f64 {
         let next = self
             .points
@@ -93,7 +96,7 @@ impl Scale {
         left + (nanos(at) - nanos(from)) / (nanos(to) - nanos(from)) * (right - left)
     }
 
-    /// The begin and the end of each shortened wait.
+    /// Returns the start and end of each shortened wait.
     pub(super) fn shortened(&self) -> impl Iterator<Item = (Instant, Instant)> + '_ {
         self.shortened
             .iter()

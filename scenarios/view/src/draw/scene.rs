@@ -1,4 +1,4 @@
-//! What there is to draw: the facts of a window, before anybody thinks of coordinates.
+//! The contents of a picture, collected from a window of a run before any layout is done.
 
 #![allow(
     missing_docs,
@@ -22,7 +22,8 @@ pub struct Scene {
     pub to: Instant,
     pub lanes: Vec<Lane>,
     pub labels: Arc<dyn Labels>,
-    /// Nodes that nothing happens at in the window, and that got no lane for want of room.
+    /// The number of nodes that have no lane because there is not enough room. The least active
+    /// nodes are omitted first.
     pub lanes_left_out: usize,
     pub messages: Vec<Message>,
     pub work: Vec<Work>,
@@ -31,19 +32,19 @@ pub struct Scene {
     pub notes: Vec<Note>,
     pub operations: Vec<Bar>,
     pub faults: Vec<FaultSpan>,
-    /// The guarantee whose witness is marked and told.
+    /// The violated guarantee whose witness is highlighted and explained.
     pub focus: Option<Arc<AnomalyView>>,
-    /// When other guarantees fell in the window.
+    /// The times and names of other guarantees that were violated in the window.
     pub others: Vec<(Instant, String)>,
 }
 
 impl Scene {
-    /// What to call a lane's node in a sentence about the moment `at`.
+    /// Returns the label to use for a lane's node when describing the moment `at`.
     pub fn label(&self, lane: usize, at: Instant) -> &str {
         self.labels.label(self.lanes[lane].node, at)
     }
 
-    /// Whether something from one instant to another can be seen.
+    /// Returns whether any part of the interval from `from` to `to` is in the window.
     pub fn shows(&self, from: Instant, to: Instant) -> bool {
         from <= self.to && to >= self.from
     }
@@ -55,7 +56,7 @@ pub trait Labels: fmt::Debug {
     fn label(&self, node: NodeId, at: Instant) -> &str;
 }
 
-/// A node's line.
+/// The line that represents one node.
 #[derive(Debug)]
 pub struct Lane {
     pub node: NodeId,
@@ -64,46 +65,47 @@ pub struct Lane {
     pub is_client: bool,
 }
 
-/// What a message has to do with the story.
+/// The role that a message plays in the violation being illustrated.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Part {
-    /// On the way from an operation of the witness to its answer.
+    /// The message is on the path from a witness operation to its response.
     Witness,
-    /// Set off by an operation of the witness besides.
+    /// The message was caused by a witness operation, but is not on the path to its response.
     SetOff,
-    /// Of another operation.
+    /// The message belongs to another operation.
     Other,
-    /// Of none: heartbeats and the like.
+    /// The message does not belong to any operation. A heartbeat is one example.
     Background,
 }
 
-/// How a message ended.
+/// The outcome of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum End {
-    /// It came to its receiver, and was handled then or later.
+    /// The message reached its receiver, which handled it either immediately or later.
     Arrived { handled_at: Instant },
-    /// It was lost.
+    /// The message was lost.
     Lost(DropReason),
-    /// It is on its way when the run ends.
+    /// The message was still in flight when the run ended.
     OnItsWay,
 }
 
-/// A message, from lane to lane.
+/// A message between two lanes.
 #[derive(Debug)]
 pub struct Message {
     pub from: usize,
     pub to: usize,
     pub about: &'static str,
     pub left_at: Instant,
-    /// When it arrived or was lost, or the end of the run.
+    /// The time at which the message arrived or was lost, or the end of the run if the message was
+    /// still in flight.
     pub end_at: Instant,
     pub end: End,
     pub part: Part,
-    /// The operation it belongs to, by its number.
+    /// The number of the operation that the message belongs to.
     pub operation: Option<u32>,
 }
 
-/// A handler that took time.
+/// The interval during which a handler ran.
 #[derive(Debug)]
 pub struct Work {
     pub lane: usize,
@@ -111,7 +113,7 @@ pub struct Work {
     pub to: Instant,
 }
 
-/// A node that is down.
+/// An interval during which a node was down.
 #[derive(Debug)]
 pub struct Down {
     pub lane: usize,
@@ -119,18 +121,18 @@ pub struct Down {
     pub to: Instant,
 }
 
-/// A node that leads, where the leader can change.
+/// A node's term as leader, in a protocol whose leader can change.
 #[derive(Debug)]
 pub struct Reign {
     pub lane: usize,
     pub epoch: u64,
     pub from: Instant,
     pub to: Instant,
-    /// From when on it only believed so.
+    /// The time at which the node was deposed, if it continued to believe that it was the leader.
     pub deposed_at: Option<Instant>,
 }
 
-/// A meaning that a node marked.
+/// A note that a node recorded.
 #[derive(Debug)]
 pub struct Note {
     pub lane: usize,
@@ -138,21 +140,22 @@ pub struct Note {
     pub text: String,
 }
 
-/// An operation of a client.
+/// A client's operation.
 #[derive(Debug)]
 pub struct Bar {
     pub lane: usize,
     pub from: Instant,
-    /// `None` while it is open.
+    /// The time at which the operation ended, or `None` if it is still open.
     pub to: Option<Instant>,
     pub label: String,
-    /// How it stands at its end: `ok`, `fail`, `info` or `open`.
+    /// The operation's final state, which is `ok`, `fail`, `info` or `open`.
     pub state: &'static str,
-    /// Its place in the story, from 1, where it is part of the witness.
+    /// The operation's number in the explanation of the violation, starting at 1, if the operation
+    /// is part of the witness.
     pub witness: Option<usize>,
 }
 
-/// A fault.
+/// The interval during which a fault was active.
 #[derive(Debug)]
 pub struct FaultSpan {
     pub lanes: Vec<usize>,

@@ -1,14 +1,15 @@
-//! How things look: one list of colours for light pages and one for dark ones.
+//! The visual style of pictures, with one colour palette for light pages and one for dark pages.
 //!
-//! No meaning hangs on colour alone: witnesses have numbers, what is lost has a cross, what is on its way is dashed, and
-//! faults are hatched and have their names beside them.
+//! No meaning depends on colour alone. Witnesses are numbered, lost messages have a cross, messages
+//! in flight are dashed, and faults are hatched and labelled.
 
 use std::fmt::Write;
 
-/// Which page a picture is for.
+/// The kind of page on which a picture is shown.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Theme {
-    /// The reader's: light, with a style sheet that makes it dark in a browser that shows a dark page.
+    /// The picture is light by default, but has a style sheet that turns it dark when the browser
+    /// shows a dark page.
     #[default]
     Auto,
     /// A light page.
@@ -19,7 +20,7 @@ pub enum Theme {
 
 pub(super) const DEFAULT_FONT_SIZE: f64 = 12.0;
 
-/// A colour by its name: on light pages, on dark pages.
+/// The palette. Each entry has a name, a colour for light pages and a colour for dark pages.
 const COLOURS: [(&str, &str, &str); 18] = [
     ("ground", "#ffffff", "#14171d"),
     ("text", "#1f2430", "#e3e7ee"),
@@ -41,7 +42,7 @@ const COLOURS: [(&str, &str, &str); 18] = [
     ("work", "#8fa3bd", "#5d728f"),
 ];
 
-/// One thing that a rule says of a shape; colours go by their names.
+/// One declaration in a style rule. Colours are given by name.
 #[derive(Clone, Copy, Debug)]
 enum Says {
     Fill(&'static str),
@@ -49,15 +50,16 @@ enum Says {
     NoFill,
     Stroke(&'static str),
     Width(f64),
-    /// So long, and so far from the next.
+    /// The length of each dash and of the gap after it.
     Dashes(f64, f64),
     Solid,
-    /// An edge so wide in the colour of the ground, behind the letters: they can be read over lines.
+    /// An outline of this width behind the letters, in the background colour, which keeps text
+    /// legible over lines.
     Halo(f64),
-    /// Of letters.
+    /// The font size.
     Size(f64),
     Bold,
-    /// The colour at an end of what fades out.
+    /// The colour at one end of a gradient.
     Stop(&'static str),
     StopOpacity(f64),
 }
@@ -66,10 +68,10 @@ use Says::{
     Bold, Dashes, Fill, FillOpacity, Halo, NoFill, Size, Solid, Stop, StopOpacity, Stroke, Width,
 };
 
-/// What a selector applies to, and what it says. A later rule counts for more than an earlier one.
+/// A selector and its declarations. A later rule overrides an earlier one.
 type Rule = (&'static str, &'static [Says]);
 
-/// Of all pictures.
+/// The rules for all pictures.
 const RULES: [Rule; 39] = [
     (".halo", &[Halo(3.5)]),
     (".paper", &[Fill("ground")]),
@@ -142,7 +144,7 @@ const RULES: [Rule; 39] = [
     (".flag", &[Fill("witness")]),
 ];
 
-/// What only timelines need besides.
+/// The additional rules for timelines.
 const TIMELINE_RULES: [Rule; 4] = [
     (
         ".break",
@@ -153,42 +155,42 @@ const TIMELINE_RULES: [Rule; 4] = [
     (".tail-1", &[Stop("info-edge"), StopOpacity(0.0)]),
 ];
 
-/// How a shape looks in one theme.
+/// The appearance of a shape in one theme.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Look {
-    /// What fills it, if anything does.
+    /// The shape's fill, if it has one.
     pub fill: Option<Paint>,
-    /// Its edge, or the line itself.
+    /// The pen for the shape's outline, or for the line itself.
     pub stroke: Option<Pen>,
-    /// The edge of a text lies behind its letters, and is round.
+    /// Whether a text's outline is drawn behind its letters, with round joins.
     pub has_halo: bool,
-    /// Of letters, in units of the picture.
+    /// The font size, in picture units.
     pub font_size: f64,
-    /// Bold letters.
+    /// Whether text is bold.
     pub is_bold: bool,
 }
 
-/// A colour, as red, green and blue, and how much of it covers what is behind: from 0 to 1.
+/// An RGB colour with an opacity.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Paint {
-    /// Red, green and blue.
+    /// The red, green and blue components.
     pub rgb: [u8; 3],
-    /// 1 where nothing shines through.
+    /// The opacity, from 0 (transparent) to 1 (opaque).
     pub opacity: f64,
 }
 
-/// How a line is drawn.
+/// The style of a line.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub struct Pen {
-    /// Its colour.
+    /// The line's colour.
     pub paint: Paint,
-    /// How wide it is.
+    /// The line's width.
     pub width: f64,
-    /// The length of its dashes and of the gaps between them.
+    /// The lengths of the line's dashes and gaps, or `None` for a solid line.
     pub dashes: Option<(f64, f64)>,
 }
 
-/// How a shape of these classes looks.
+/// Returns the appearance of a shape with the given classes.
 pub(super) fn look(classes: &str, theme: Theme) -> Look {
     let paint = |name: &str| Paint {
         rgb: rgb(name, theme),
@@ -235,7 +237,7 @@ pub(super) fn look(classes: &str, theme: Theme) -> Look {
     look
 }
 
-/// A colour of the list.
+/// Looks up a palette colour by name.
 fn rgb(name: &str, theme: Theme) -> [u8; 3] {
     let (_, light, dark) = COLOURS
         .into_iter()
@@ -245,11 +247,12 @@ fn rgb(name: &str, theme: Theme) -> [u8; 3] {
     [1, 3, 5].map(|at| u8::from_str_radix(&hex[at..at + 2], 16).expect("two digits"))
 }
 
-/// The style sheet of [`Theme::Auto`]. It replaces the light colours of the attributes with the page's. Renderers that lack CSS
-/// variables would paint those black, so they are used only inside `@supports`, which such renderers skip.
+/// Returns the style sheet for [`Theme::Auto`], which replaces the light colours in the attributes
+/// with the page's colours. Renderers that lack CSS variables would paint variable colours black,
+/// so variables are used only inside `@supports`, which such renderers skip.
 pub(super) fn adaptive_sheet() -> String {
     let (mut light, mut dark, mut rules) = (String::new(), String::new(), String::new());
-    // Writing to a string can't fail.
+    // Writing to a string cannot fail.
     for (name, on_light, on_dark) in COLOURS {
         let _ = write!(light, "--sbd-{name}:{on_light};");
         let _ = write!(dark, "--sbd-{name}:{on_dark};");
@@ -260,7 +263,8 @@ pub(super) fn adaptive_sheet() -> String {
             );
         }
     }
-    // The classes are the themes of the book, whose reader chooses one whatever the system prefers.
+    // The classes correspond to the book's themes, which a reader can choose regardless of the
+    // system preference.
     format!(
         "@supports (--sbd:0){{\n.sbd{{{light}}}\n@media (prefers-color-scheme:dark){{.sbd{{{dark}}}}}\n\
          .light .sbd,.rust .sbd{{{light}}}\n.coal .sbd,.navy .sbd,.ayu .sbd{{{dark}}}\n{rules}\n}}"
@@ -286,14 +290,16 @@ mod tests {
         assert_eq!(used, COLOURS.map(|colour| colour.0).into());
     }
 
-    /// The adaptive style sheet recognises a colour by its light value.
+    /// Checks that the light colours are distinct, because the adaptive style sheet identifies a
+    /// colour by its light value.
     #[test]
     fn light_colours_are_distinct() {
         let distinct = std::collections::BTreeSet::from(COLOURS.map(|colour| colour.1));
         assert_eq!(distinct.len(), COLOURS.len());
     }
 
-    /// The contrast of two colours (Web Content Accessibility Guidelines 2.2, section 1.4.3).
+    /// Returns the contrast ratio of two colours (Web Content Accessibility Guidelines 2.2, section
+    /// 1.4.3).
     fn contrast(one: &str, other: &str) -> f64 {
         let luminance = |colour: &str| {
             let channel = |at: usize| {

@@ -1,21 +1,22 @@
-//! What is left out of a busy window, by rule, so that the rest can be read.
+//! The rules for omitting messages from a busy window, so that the rest stay legible.
 
 use super::scene::{End, Message, Part, Scene};
 
-/// More messages than this are a grey mass.
+/// The maximum number of messages that can be drawn legibly.
 const MESSAGES_MAX: usize = 420;
 
-/// The messages to draw, and what was left out.
+/// The messages to draw, and a summary of those omitted.
 pub(super) struct Kept<'a> {
     pub(super) messages: Vec<&'a Message>,
-    /// How many background messages are left out.
+    /// The number of omitted background messages.
     pub(super) background_left_out: usize,
-    /// The messages of each so many-th operation are drawn; 1 where all are.
+    /// The sampling interval n. Only the messages of every n-th operation are drawn, so a value of
+    /// 1 means that all are drawn.
     pub(super) every: u32,
 }
 
-/// Background messages go first, then the messages of all but every n-th operation. Those of the witness stay, and so do
-/// those that were lost.
+/// Selects the messages to draw. Background messages are dropped first, followed by those of all
+/// but every n-th operation. Witness messages and lost messages are always kept.
 pub(super) fn keep(scene: &Scene) -> Kept<'_> {
     let all = &scene.messages;
     if all.len() <= MESSAGES_MAX {

@@ -1,4 +1,4 @@
-//! Rows of boxes, and facts in words: what engines and sections are drawn as.
+//! Rows of boxes and textual facts, which are used to draw engines and sections.
 //!
 //! ```text
 //!   level 1    ██7██ ███9███ ██8██   3.8 of 4 KiB        name, boxes, note
@@ -9,12 +9,13 @@
 
 use serde::Serialize;
 
-/// Rows of boxes: files, memtables and runs, from what is newest to what is oldest, or what each replica has.
+/// Rows of boxes. They show either an engine's files, memtables and runs from newest to oldest, or
+/// the contents of each replica.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct BarsView {
-    /// What boxes stand for.
+    /// The meaning of each kind of box.
     pub legend: Vec<(PartKind, &'static str)>,
-    /// What their places and widths mean; may be empty.
+    /// A description of what the boxes' positions and widths mean. May be empty.
     pub scale: String,
     /// The rows from top to bottom.
     pub rows: Vec<RowView>,
@@ -23,67 +24,71 @@ pub struct BarsView {
 /// One row of boxes.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct RowView {
-    /// What it is called: `level 1`. A row without a name belongs to the one above it and says more about its places.
+    /// The row's name, such as `level 1`. A row without a name annotates the positions of the row
+    /// above it.
     pub name: String,
-    /// How large it is, and how far that is from its limit; how a replica stands.
+    /// A note on the row, such as its size relative to its limit or the state of a replica.
     pub note: String,
-    /// Its boxes from left to right.
+    /// The row's boxes from left to right.
     #[serde(rename = "boxes")]
     pub parts: Vec<PartView>,
-    /// Whether it is one of many like it, and goes before the others where there is little room.
+    /// Whether the row is one of many similar rows. Such rows are dropped first when space is
+    /// short.
     #[serde(skip)]
     pub may_go: bool,
 }
 
-/// One box.
+/// A box in a row.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct PartView {
-    /// What it stands for.
+    /// The kind of data that the box represents.
     pub kind: PartKind,
-    /// How much it is, in what its row counts: bytes, pages of a file, or entries of a log.
+    /// The box's size in the unit of its row: bytes, file pages or log entries.
     #[serde(skip)]
     pub size: u64,
-    /// Where it begins: in thousandths of the row, or as the section says that it is part of.
+    /// The start position, in thousandths of the row or in the unit that the enclosing section
+    /// specifies.
     pub from: u64,
-    /// Where it ends: the first place that no longer belongs to it.
+    /// The end position (exclusive).
     pub to: u64,
-    /// A name short enough to stand in the box; may be empty.
+    /// A label short enough to fit in the box. May be empty.
     pub label: String,
-    /// All about it.
+    /// A full description of the box.
     pub words: String,
 }
 
-/// What a box stands for.
+/// The kind of data that a box represents.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 pub enum PartKind {
-    /// What is in use.
+    /// Data that is in use.
     Live,
-    /// What is in use too, told apart from what is live beside it: the entries of another epoch.
+    /// Data that is in use but must be distinguished from adjacent live data, such as the entries
+    /// of another epoch.
     Other,
-    /// What background work is reading now.
+    /// Data that background work is currently reading.
     Busy,
-    /// What is there for now: tombstones, changes that are only in memory or not durable yet.
+    /// Temporary data, such as tombstones and changes that are only in memory or not yet durable.
     Mark,
-    /// What nobody needs any more.
+    /// Data that is no longer needed.
     Dead,
-    /// What contradicts the others.
+    /// Data that contradicts the other rows.
     Wrong,
 }
 
-/// One line about an engine, or about what a section shows.
+/// A one-line fact about an engine or a section.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 pub struct FactView {
-    /// What it is about, in a word: `holds`, `cache`, `doing`.
+    /// A one-word topic, such as `holds`, `cache` or `doing`.
     #[serde(rename = "name")]
     pub label: String,
-    /// The line.
+    /// The text of the fact.
     #[serde(rename = "value")]
     pub text: String,
-    /// Whether it tells of work that is under way.
+    /// Whether the fact describes work in progress.
     #[serde(skip)]
     pub is_under_way: bool,
-    /// Lower ranks are kept longer where there is little room.
+    /// The fact's priority. When space is short, facts with higher ranks are dropped first.
     #[serde(skip)]
     pub rank: u8,
 }

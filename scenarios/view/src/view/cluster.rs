@@ -6,83 +6,84 @@ use seedbed_sim::{NodeId, Span};
 
 use super::MessageKind;
 
-/// What a picture of the cluster needs in addition to [`View::nodes`](super::View::nodes).
+/// The data needed to draw the cluster, in addition to [`View::nodes`](super::View::nodes).
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ClusterView {
-    /// How the replicas are arranged. It does not change during a run.
+    /// The arrangement of the replicas, which does not change during a run.
     pub shape: ClusterShape,
-    /// All nodes, in the order of their ids.
+    /// All nodes, ordered by ID.
     pub members: Vec<MemberView>,
-    /// The links that replicate, that a client last used, or that a fault affects; one for each pair of nodes.
+    /// The links that carry replication, were last used by a client, or are affected by a fault.
+    /// There is at most one for each pair of nodes.
     pub links: Vec<LinkView>,
-    /// The clients that are drawn as one.
+    /// The groups of clients that are each drawn as a single node.
     pub pools: Vec<PoolView>,
-    /// The protocol's kinds of messages.
+    /// The protocol's message kinds.
     pub kinds: Vec<MessageKind>,
 }
 
-/// The clients of one load, drawn as one node.
+/// The clients of one workload, drawn as a single node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PoolView {
-    /// The load's name and size, such as `user ×64`.
+    /// The workload's name and size, such as `user ×64`.
     pub name: String,
-    /// The clients. The first stands for all.
+    /// The clients in the pool. The first client represents the whole pool.
     pub nodes: Range<NodeId>,
 }
 
 /// An arrangement of replicas.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum ClusterShape {
-    /// In layers, each replica below its parent.
+    /// The replicas are arranged in layers, each below its parent.
     #[default]
     Tree,
-    /// In a row.
+    /// The replicas are arranged in a row.
     Chain,
-    /// On a circle.
+    /// The replicas are arranged in a circle.
     Ring,
-    /// On a circle around the first replica.
+    /// The other replicas are arranged in a circle around the first.
     Star,
 }
 
-/// A node's place in the cluster.
+/// A node's position in the cluster.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MemberView {
-    /// The replica above it in the initial topology. It does not change during a run.
+    /// The node's parent in the initial topology. This does not change during a run.
     pub parent: Option<NodeId>,
-    /// The latest epoch that it knows, if the leader can change.
+    /// The latest epoch that the node knows of, if the leader can change.
     pub epoch: Option<u64>,
-    /// How many log entries it has applied, if it is up and replicates a log.
+    /// The number of log entries that the node has applied, if it is up and replicates a log.
     pub position: Option<u64>,
 }
 
-/// The network between two nodes, including the faults that are active.
+/// The network link between two nodes, including any active faults.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LinkView {
-    /// One end: the source, if replication goes one way.
+    /// The first end of the link. This is the source if replication is one-way.
     pub from: NodeId,
-    /// The other end.
+    /// The second end of the link.
     pub to: NodeId,
-    /// How writes are replicated over it.
+    /// The direction in which writes are replicated over the link.
     pub flow: Flow,
     /// The mean delay of the slower direction.
     pub delay: Span,
-    /// The chance of loss in the worse direction.
+    /// The probability of message loss in the less reliable direction.
     pub loss_per_million: u32,
-    /// Whether it is cut from `from` to `to`.
+    /// Whether the link is cut in the direction from `from` to `to`.
     pub is_cut: bool,
-    /// Whether it is cut from `to` to `from`.
+    /// Whether the link is cut in the direction from `to` to `from`.
     pub is_cut_back: bool,
-    /// Whether a fault affects it.
+    /// Whether a fault affects the link.
     pub is_faulty: bool,
 }
 
-/// How writes are replicated over a link.
+/// The direction in which writes are replicated over a link.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Flow {
-    /// Not at all, as between a client and a replica.
+    /// No writes are replicated, as on a link between a client and a replica.
     None,
-    /// From the first end to the second.
+    /// Writes are replicated from the first end to the second.
     OneWay,
-    /// In both directions.
+    /// Writes are replicated in both directions.
     BothWays,
 }

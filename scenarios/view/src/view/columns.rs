@@ -1,10 +1,10 @@
-//! How boxes fall on columns of characters, for the lab's panels and for the text of reports.
+//! Maps boxes to character columns, for the lab's panels and for text reports.
 //!
 //! ```text
-//!   thousandths   ▆▆7▆▆·▆▆▆9▆▆▆·▒▒▒▒     scaled to the room; a label stands in the middle of its box
-//!   counted       1112233                one column for each place, with the end of its label
-//!                   ░░                   or with the sign of its kind
-//!   counted       10 10 11 11            the whole label, where there is room for it at every place
+//!   thousandths   ▆▆7▆▆·▆▆▆9▆▆▆·▒▒▒▒     scaled to the available width, with each label centred in its box
+//!   counted       1112233                one column per position, showing the end of its label
+//!                   ░░                   or the symbol for its kind
+//!   counted       10 10 11 11            whole labels, if they fit at every position
 //! ```
 
 use super::boxes::{PartKind, PartView, RowView};
@@ -13,35 +13,37 @@ use super::section::{SectionView, Shown};
 /// One character of a row.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Cell {
-    /// The character.
+    /// The character to display.
     pub sign: char,
-    /// What the box stands for that it is part of; `None` between boxes.
+    /// The kind of box that the cell belongs to, or `None` between boxes.
     pub kind: Option<PartKind>,
 }
 
-/// Where places stand on so many columns.
+/// A mapping from positions to a fixed number of character columns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Columns {
     count: usize,
-    /// The places that are shown and how many columns each has; `None`: they are thousandths.
+    /// The visible positions and the number of columns per position, or `None` if positions are
+    /// given in thousandths.
     counted: Option<(Shown, usize)>,
     scaling: Scaling,
 }
 
-/// How thousandths fall on columns.
+/// The method for mapping thousandths to columns.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 enum Scaling {
-    /// Every box gets a column, and a gap separates it from a neighbour of its kind.
+    /// Every box gets at least one column, and a gap separates adjacent boxes of the same kind.
     Boxes,
-    /// A column shows the same place in all rows: its middle, or this marked place if that lies in it.
+    /// Each column samples the same position in all rows. A column uses the given marked position
+    /// if that position falls within the column, and its own midpoint otherwise.
     Samples(Option<u64>),
 }
 
 impl PartKind {
-    /// The sign that a box is filled with.
+    /// Returns the character that fills a box of this kind.
     pub const fn sign(self) -> char {
         match self {
-            // Not the whole cell, so that rows stand apart.
+            // The block is less than full height, so that adjacent rows do not touch.
             Self::Live => '▆',
             Self::Other => '▄',
             Self::Busy => '▓',
@@ -53,11 +55,11 @@ impl PartKind {
 }
 
 impl SectionView {
-    /// Where its places stand on so many columns, or on fewer, where it needs no more.
+    /// Maps the section's positions to at most `room` columns.
     pub fn columns(&self, room: usize) -> Columns {
         let labels = self.parts().map(|part| part.label.chars().count());
         let longest = labels.max().unwrap_or(0);
-        // Labels of one character touch each other; longer ones need a gap.
+        // Single-character labels may touch, but longer ones need a gap.
         let wide = longest + usize::from(longest > 1);
         let fits = |shown: &Shown| shown.count() * wide as u64 <= room as u64;
         let all = self.shown(u64::MAX);
@@ -65,7 +67,7 @@ impl SectionView {
             Some(all) if wide > 1 && fits(&all) => Some((all, wide)),
             _ => self.shown(room as u64).map(|shown| (shown, 1)),
         };
-        // A section of words alone has no boxes.
+        // A text-only section has no boxes.
         let room = if self.parts().next().is_none() {
             0
         } else {
@@ -83,7 +85,7 @@ impl SectionView {
 }
 
 impl Columns {
-    /// For places that are thousandths.
+    /// Creates a mapping for positions that are given in thousandths.
     pub const fn thousandths(count: usize) -> Self {
         Self {
             count,
@@ -92,17 +94,18 @@ impl Columns {
         }
     }
 
-    /// How many they are.
+    /// Returns the number of columns.
     pub const fn count(self) -> usize {
         self.count
     }
 
-    /// The first place that is shown, where places are counted.
+    /// Returns the first visible position, if positions are numbered rather than given in
+    /// thousandths.
     pub fn first(self) -> Option<u64> {
         self.counted.map(|(shown, _)| shown.first)
     }
 
-    /// The column of a place, if it is shown.
+    /// Returns the column of a position, if the position is visible.
     pub fn at(self, place: u64) -> Option<usize> {
         match self.counted {
             None => Some(scaled(place, self.count)).filter(|_| place <= 1000),
@@ -112,7 +115,7 @@ impl Columns {
         }
     }
 
-    /// The characters of a row.
+    /// Returns the characters of a row.
     pub fn cells(self, row: &RowView) -> Vec<Cell> {
         match (self.counted, self.scaling) {
             (None, Scaling::Boxes) => scaled_cells(row, self.count),
@@ -140,7 +143,8 @@ fn sampled_cells(row: &RowView, columns: usize, mark: Option<u64>) -> Vec<Cell> 
     (0..columns).map(cell).collect()
 }
 
-/// Each place by itself. Places behind the last box have no characters, so that a note can follow.
+/// Draws each position separately. Positions after the last box produce no characters, so that a
+/// note can follow.
 fn counted_cells(row: &RowView, shown: Shown, wide: usize) -> Vec<Cell> {
     let end = row.parts.iter().map(|part| part.to).max().unwrap_or(0);
     let mut cells = Vec::new();
@@ -151,7 +155,7 @@ fn counted_cells(row: &RowView, shown: Shown, wide: usize) -> Vec<Cell> {
             .find(|it| (it.from..it.to).contains(&place));
         let text = part.map_or(Vec::new(), |part| place_text(part, wide));
         let kind = part.map(|part| part.kind);
-        // Numbers stand with their last digits below each other, and a gap follows.
+        // Numbers are right-aligned and followed by a gap.
         let blanks = [wide.max(2) - 1 - text.len(), usize::from(wide > 1)];
         cells.extend(std::iter::repeat_n(BLANK, blanks[0]));
         cells.extend(text.into_iter().map(|sign| Cell { sign, kind }));
@@ -165,7 +169,8 @@ const BLANK: Cell = Cell {
     kind: None,
 };
 
-/// What stands at a place: the end of the label, which is what changes from one number to the next, or the sign of the kind.
+/// Returns the text for one position. This is the end of the label, because that is where
+/// consecutive numbers differ. If there is no label, it is the symbol for the box's kind.
 fn place_text(part: &PartView, wide: usize) -> Vec<char> {
     let room = if wide > 1 { wide - 1 } else { 1 };
     if part.label.is_empty() {
@@ -210,7 +215,7 @@ fn scaled(per_mille: u64, columns: usize) -> usize {
     (per_mille as usize * columns / 1000).min(columns.saturating_sub(1))
 }
 
-/// The columns of a box: one at least.
+/// Returns the column range of a box, which is at least one column wide.
 fn scaled_box(part: &PartView, columns: usize) -> (usize, usize) {
     let from = scaled(part.from, columns);
     let to = part.to as usize * columns / 1000;
@@ -222,7 +227,7 @@ mod tests {
     use super::*;
     use crate::view::{BarsView, PlacesView};
 
-    /// A box with its places and its label.
+    /// Creates a box with the given range and label.
     fn part(from: u64, to: u64, label: &str) -> PartView {
         PartView {
             kind: PartKind::Live,
@@ -254,7 +259,7 @@ mod tests {
         }
     }
 
-    /// The rows of a section on so many columns.
+    /// Renders the rows of a section in `room` columns.
     fn text(section: &SectionView, room: usize) -> Vec<String> {
         let columns = section.columns(room);
         let rows = section.bars.rows.iter();

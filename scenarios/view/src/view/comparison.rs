@@ -1,19 +1,21 @@
-//! Two finished runs, side by side.
+//! A side-by-side comparison of two finished runs.
 
 use seedbed_sim::{EventId, Instant};
 
-/// How two runs differ.
+/// The differences between two runs.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ComparisonView {
-    /// Where the traces part; `None` if they are the same.
+    /// The point at which the traces diverge, or `None` if they are identical.
     pub first_difference: Option<DifferenceView>,
-    /// The verdicts, those that differ first.
+    /// The verdicts of both runs, starting with those that differ.
     pub guarantees: Vec<PairView>,
     /// Counts, latencies and outages.
     pub measures: Vec<PairView>,
-    /// The events around the first difference, labelled with their time. A side is empty where its run has no such event.
+    /// The events around the first difference, labelled with their times. A side is empty if its
+    /// run has no corresponding event.
     pub events: Vec<PairView>,
-    /// The operations around the first one whose result differs. A side is empty where its run has no such operation.
+    /// The operations around the first operation whose result differs. A side is empty if its run
+    /// has no corresponding operation.
     pub operations: Vec<PairView>,
 }
 
@@ -22,32 +24,32 @@ pub struct ComparisonView {
 pub struct DifferenceView {
     /// The time of the earlier of the two events that differ.
     pub at: Instant,
-    /// The event in the right run, or its last event if it ends there.
+    /// The differing event in the right-hand run, or that run's last event if it ends there.
     pub event: EventId,
 }
 
 /// One row of a comparison.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PairView {
-    /// What is compared.
+    /// The name of the item being compared.
     pub label: String,
-    /// Its value in the left run.
+    /// The value in the left-hand run.
     pub left: String,
-    /// Its value in the right run.
+    /// The value in the right-hand run.
     pub right: String,
-    /// The right value against the left.
+    /// The change from the left-hand value to the right-hand value.
     pub trend: Trend,
 }
 
-/// How the right run compares with the left.
+/// The result of comparing the right-hand run with the left-hand run.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Trend {
     /// There is no difference.
     Same,
-    /// It differs, and is not clearly better or worse.
+    /// The right-hand run differs, but is not clearly better or worse.
     Different,
-    /// It is better.
+    /// The right-hand run is better.
     Better,
-    /// It is worse.
+    /// The right-hand run is worse.
     Worse,
 }

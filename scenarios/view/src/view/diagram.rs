@@ -6,71 +6,75 @@ use seedbed_sim::{EventId, Instant, NodeId, Span};
 
 use super::{AnomalyView, LogLine, OperationState, PoolView};
 
-/// What a space-time diagram should show.
+/// The parameters of a space-time diagram.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DiagramQuery {
-    /// The length of a window with a linear axis. `None` fits the window to what happens, and compresses idle time.
+    /// The length of the time window, which then has a linear axis. If this is `None`, the window
+    /// is fitted to the events and idle time is compressed.
     pub span: Option<Span>,
-    /// Words such as `node:follower-1 kind:append key:x`. A bare word matches any of the three.
+    /// Filter terms, such as `node:follower-1 kind:append key:x`. A term without a prefix matches a
+    /// node, a kind or a key.
     pub filter: String,
-    /// The event whose causes and effects are stressed.
+    /// The event whose causes and effects are highlighted.
     pub selected: Option<EventId>,
-    /// The anomaly whose witness is stressed.
+    /// The anomaly whose witness is highlighted.
     pub focus: Option<Arc<AnomalyView>>,
     /// The width of the drawing area.
     pub columns: u16,
     /// The height of the drawing area.
     pub rows: u16,
-    /// A node that gets a lane even if not all fit, provided that it passes the filter.
+    /// A node that gets a lane even when there is no room for all nodes, provided that it passes
+    /// the filter.
     pub node: Option<NodeId>,
 }
 
-/// A space-time diagram that ends at the present.
+/// A space-time diagram that ends at the current time.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct DiagramView {
     /// The start of the window.
     pub from: Instant,
-    /// The end of the window. The axis continues a little further, for messages in flight.
+    /// The end of the window. The axis extends slightly further, to show messages in flight.
     pub to: Instant,
-    /// Where each instant is drawn.
+    /// The mapping from time to horizontal position.
     pub axis: TimeAxis,
-    /// The nodes that have a lane, from the top.
+    /// The nodes that have a lane, from top to bottom.
     pub lanes: Vec<NodeId>,
-    /// The clients that share a lane. The rest of the view names only the first of each pool.
+    /// The groups of clients that share a lane. The rest of the view refers only to the first
+    /// client of each pool.
     pub pools: Vec<PoolView>,
-    /// How many lanes pass the filter, including those that do not fit.
+    /// The number of lanes that pass the filter, including those that do not fit.
     pub lane_count: usize,
     /// Messages between the lanes, in the order in which they were sent.
     pub messages: Vec<ArrowView>,
     /// Operations, in order of invocation.
     pub operations: Vec<OperationBarView>,
-    /// Terms of leadership, faults and outages. Later ones are drawn over earlier ones.
+    /// Leadership terms, faults and outages. Later bands are drawn over earlier ones.
     pub bands: Vec<BandView>,
-    /// Where and when the selected event happened.
+    /// The node and time of the selected event.
     pub selected: Option<(NodeId, Instant)>,
-    /// Whether messages or operations were left out because the window is busy.
+    /// Whether messages or operations were left out because the window contains too many of them.
     pub is_thinned: bool,
     /// Whether heartbeats and other periodic messages were left out.
     pub hides_heartbeats: bool,
-    /// Why there is nothing to see, if so.
+    /// The reason why the diagram is empty, or `None` if it is not empty.
     pub notice: Option<String>,
 }
 
 /// A piecewise linear map from time to horizontal position.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct TimeAxis {
-    /// The ends of the pieces, in ascending order.
+    /// The endpoints of the linear pieces, in ascending order.
     pub points: Vec<AxisPoint>,
 }
 
 /// The end of one piece of a [`TimeAxis`].
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct AxisPoint {
-    /// The time.
+    /// The time of the point.
     pub at: Instant,
-    /// Its position. Those from 0 to [`TimeAxis::WIDTH`] are visible.
+    /// The horizontal position of the point. Positions from 0 to [`TimeAxis::WIDTH`] are visible.
     pub position: i64,
-    /// Whether the piece that ends here is drawn shorter than it is.
+    /// Whether the piece that ends at this point is compressed.
     pub is_compressed: bool,
 }
 
@@ -78,7 +82,7 @@ impl TimeAxis {
     /// The position of the right edge.
     pub const WIDTH: i64 = 1_000_000;
 
-    /// The position of an instant, clamped to the ends of the axis.
+    /// Returns the position of an instant, clamped to the ends of the axis.
     pub fn position(&self, at: Instant) -> i64 {
         let Some((left, right)) = self.piece(self.points.partition_point(|it| it.at < at)) else {
             return 0;
@@ -88,7 +92,7 @@ impl TimeAxis {
         left.position + (share * (right.position - left.position) as f64) as i64
     }
 
-    /// The instant at a position, clamped to the ends of the axis.
+    /// Returns the instant at a position, clamped to the ends of the axis.
     pub fn instant(&self, position: i64) -> Instant {
         let Some((left, right)) =
             self.piece(self.points.partition_point(|it| it.position < position))
@@ -106,97 +110,100 @@ impl TimeAxis {
     }
 }
 
-/// How prominent a part of a diagram is.
+/// The prominence of an element in a diagram.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Emphasis {
-    /// A heartbeat, or unrelated to what is stressed.
+    /// The element is a heartbeat, or is unrelated to the highlighted elements.
     Dimmed,
-    /// Nothing is stressed.
+    /// The default appearance, used when nothing is highlighted.
     Normal,
-    /// Part of the witness, or a cause or effect of the selected event.
+    /// The element is part of the witness, or is a cause or effect of the selected event.
     Stressed,
 }
 
 /// A kind of message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct MessageKind {
-    /// A number for its colour, which stays the same in a run; `None` if it has only been used for heartbeats.
+    /// A colour index that is stable throughout a run, or `None` if the kind has only been used for
+    /// heartbeats.
     pub number: Option<u8>,
-    /// Its name, such as `append`.
+    /// The name of the kind, such as `append`.
     pub name: &'static str,
 }
 
-/// What has become of a message so far.
+/// The current delivery state of a message.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Delivery {
-    /// The receiver handled it.
+    /// The receiver handled the message.
     Delivered,
-    /// The network lost it.
+    /// The network lost the message.
     Lost,
-    /// It reached a receiver that was down or had no room for it.
+    /// The message reached a receiver that was down or had no room for it.
     Rejected,
-    /// It is travelling.
+    /// The message is in transit.
     InFlight,
-    /// A cut holds it.
+    /// The message is held up by a cut link.
     Held,
-    /// It waits in the receiver's inbox.
+    /// The message is waiting in the receiver's inbox.
     Queued,
 }
 
-/// A message in a diagram. A duplicated message has one for each copy.
+/// An arrow that represents a message in a diagram. A duplicated message has one arrow for each
+/// copy.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ArrowView {
-    /// The event that sent it.
+    /// The event that sent the message.
     pub event: EventId,
     /// The sender.
     pub from: NodeId,
     /// The receiver.
     pub to: NodeId,
-    /// Its kind.
+    /// The kind of message.
     pub kind: MessageKind,
-    /// When it left.
+    /// The time at which the message was sent.
     pub left_at: Instant,
-    /// When it was handled, was lost or will arrive; the present if it is held or queued.
+    /// The time at which the message was handled, was lost or will arrive. For a held or queued
+    /// message, this is the current time.
     pub ends_at: Instant,
-    /// What has become of it.
+    /// The message's delivery state.
     pub delivery: Delivery,
-    /// How prominent it is.
+    /// The prominence of the arrow.
     pub emphasis: Emphasis,
 }
 
 /// An operation in a diagram.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OperationBarView {
-    /// The event of the invocation.
+    /// The invocation event.
     pub event: EventId,
     /// The client.
     pub node: NodeId,
-    /// When it was invoked.
+    /// The time at which the operation was invoked.
     pub from: Instant,
-    /// When it ended; the present if it is open.
+    /// The time at which the operation ended, or the current time if it is still pending.
     pub to: Instant,
-    /// Labels such as `read x → ∅`, from the longest to the shortest.
+    /// Alternative labels such as `read x → ∅`, from longest to shortest.
     pub labels: [String; 3],
-    /// Its outcome.
+    /// The operation's outcome.
     pub state: OperationState,
-    /// Its number in the story of the anomaly in focus, from 1.
+    /// The operation's position, starting at 1, in the account of the highlighted anomaly.
     pub witness: Option<usize>,
-    /// How prominent it is.
+    /// The prominence of the arrow.
     pub emphasis: Emphasis,
 }
 
-/// A condition of some nodes that lasts for a while.
+/// A condition that affects some nodes for a period of time.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct BandView {
-    /// Which condition.
+    /// The kind of condition.
     pub kind: BandKind,
     /// The affected nodes that have a lane.
     pub nodes: Vec<NodeId>,
-    /// When it began.
+    /// The time at which the condition began.
     pub from: Instant,
-    /// When it ended; the present if it has not.
+    /// The time at which the condition ended, or the current time if it is ongoing.
     pub to: Instant,
-    /// A few words, such as `cut a ⇄ b`.
+    /// A short label, such as `cut a ⇄ b`.
     pub label: String,
 }
 
@@ -205,9 +212,9 @@ pub struct BandView {
 pub enum BandKind {
     /// A fault other than a crash or a pause.
     Fault,
-    /// The node leads, in a cluster whose leader can change.
+    /// The node is the leader of a cluster whose leader can change.
     Leading,
-    /// The node acts as leader although a later epoch has another.
+    /// The node acts as leader although a later epoch has a different leader.
     Deposed,
     /// The node is paused.
     Paused,
@@ -220,10 +227,11 @@ pub enum BandKind {
 pub struct CausalityView {
     /// The event.
     pub event: LogLine,
-    /// If the event invokes an operation, its whole request and its whole outcome.
+    /// The operation's full request and full outcome, if the event is an invocation.
     pub operation: Option<[String; 2]>,
-    /// The chain of causes, oldest first, at most 64. A timer that repeats appears once.
+    /// The chain of up to 64 causes, oldest first. A repeating timer appears only once.
     pub causes: Vec<LogLine>,
-    /// Its earliest direct and indirect effects so far, in order, at most 512. A timer that repeats appears once.
+    /// The earliest direct and indirect effects so far, in order, up to a limit of 512. A repeating
+    /// timer appears only once.
     pub effects: Vec<LogLine>,
 }

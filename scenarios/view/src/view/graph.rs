@@ -1,4 +1,5 @@
-//! Directed graphs without cycles, and their drawing as text. Time runs downwards, and each node has a lane until its last successor.
+//! Directed acyclic graphs and their rendering as text. Time runs downwards, and each node occupies
+//! a lane until its last successor.
 //!
 //! ```text
 //!   ○      1  milk                      replaced by 3 and 4
@@ -12,14 +13,15 @@ use serde::Serialize;
 
 use super::{ColumnStyle, TableCell, TableColumn, TableRow, TableView, Tone};
 
-/// Items, and which came from which.
+/// A graph that shows which items were derived from which.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct GraphView {
-    /// The headings of the nodes' labels, origins and statuses.
+    /// The column headings for the nodes' labels, origins and statuses.
     #[serde(skip)]
     pub headings: [&'static str; 3],
-    /// Each after its predecessors. Texts refer to a node by its index plus one.
+    /// The nodes in topological order. In displayed text, each node is numbered with its index plus
+    /// one.
     pub nodes: Vec<GraphNode>,
 }
 
@@ -27,15 +29,15 @@ pub struct GraphView {
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct GraphNode {
-    /// What it is.
+    /// A description of the item.
     pub label: String,
-    /// Where and when it came from.
+    /// The location and time at which the item originated.
     pub origin: String,
-    /// What became of it.
+    /// A description of what happened to the item.
     pub status: TableCell,
-    /// Whether it is still in effect.
+    /// Whether the item is still in effect.
     pub is_current: bool,
-    /// The indexes of the nodes with an edge to it.
+    /// The indexes of the nodes that have an edge to this node.
     pub predecessors: Vec<usize>,
 }
 
@@ -58,12 +60,12 @@ impl GraphView {
         Self { headings, nodes }
     }
 
-    /// The indexes of the nodes to which a node has an edge.
+    /// Returns the indexes of the nodes to which `node` has an edge.
     pub fn successors(&self, node: usize) -> impl Iterator<Item = usize> + '_ {
         (node..self.nodes.len()).filter(move |it| self.nodes[*it].predecessors.contains(&node))
     }
 
-    /// The graph as a table whose first column draws the edges.
+    /// Converts the graph to a table whose first column draws the edges.
     pub fn to_table(&self) -> TableView {
         let [label, origin, status] = self.headings;
         let columns = vec![
@@ -87,7 +89,8 @@ impl GraphView {
         TableView::new(columns, self.nodes.iter().enumerate().map(row).collect())
     }
 
-    /// The line of a node, and the line that continues the lanes below it. Each lane holds a node that has successors further down.
+    /// Draws the line of text for a node, followed by the line that continues the lanes below it.
+    /// Each lane is occupied by a node that has successors further down.
     fn draw_node(&self, index: usize, lanes: &mut Vec<Option<usize>>) -> String {
         let node = &self.nodes[index];
         let is_joined =

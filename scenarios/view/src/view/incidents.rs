@@ -1,4 +1,4 @@
-//! What went wrong in a run, and why.
+//! Views of the incidents in a run and their explanations.
 
 use std::sync::Arc;
 
@@ -7,42 +7,44 @@ use seedbed_sim::{EventId, Instant};
 
 use super::AnomalyView;
 
-/// Something that went wrong, at the moment it went wrong. A checker may have noticed it much later.
+/// A failure, located at the moment when it occurred. A checker may have detected it much later.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct IncidentView {
     /// The time of `event`.
     pub at: Instant,
-    /// The event at which it went wrong.
+    /// The event at which the incident occurred.
     pub event: EventId,
-    /// What kind of incident it is.
+    /// The kind of incident.
     pub kind: IncidentKind,
-    /// The kind in words: `stale read`, `split brain`, `lost write`.
+    /// The name of the kind, such as `stale read`, `split brain` or `lost write`.
     pub title: String,
-    /// What happened, in one line.
+    /// A one-line description of the incident.
     pub summary: String,
-    /// The guarantees whose findings it covers. Empty if no checker reported it.
+    /// The guarantees whose reported violations belong to this incident. The list is empty if no
+    /// checker reported the incident.
     pub guarantees: Vec<String>,
-    /// The first of these findings.
+    /// The first checker finding that belongs to this incident.
     pub anomaly: Option<Arc<AnomalyView>>,
-    /// The operation that it is about: the stale read, the lost write, the first request of an outage.
+    /// The operation concerned, such as the stale read, the lost write or the first request of an
+    /// outage.
     pub operation: Option<OperationId>,
 }
 
-/// The kinds of incident. Each says which event is its moment.
+/// The kind of an incident. Each variant describes the event at which the incident is located.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 #[non_exhaustive]
 pub enum IncidentKind {
-    /// A replica becomes leader, and the old leader goes on serving clients.
+    /// A replica becomes leader while the old leader continues to serve clients.
     SplitBrain,
     /// A failover, a crash or another write removes an acknowledged update.
     LostWrite,
-    /// A replica holds a deleted value again.
+    /// A deleted value reappears on a replica.
     UndoneDelete,
     /// A read returns without an update that it should have seen.
     StaleRead,
-    /// The second of two updates that exclude each other is acknowledged.
+    /// The second of two mutually exclusive updates is acknowledged.
     ConflictingWrites,
-    /// A write is acknowledged that replaces an update which its client had not read.
+    /// An acknowledged write replaces an update that its client had not read.
     LostUpdate,
     /// A number is assigned for the second time.
     ReusedNumber,
@@ -50,18 +52,18 @@ pub enum IncidentKind {
     DuplicatedEffect,
     /// A key exceeds the limit on siblings.
     TooManySiblings,
-    /// Two replicas arrive at the different values that they keep to the end.
+    /// Two replicas come to hold different values and keep them until the end of the run.
     Divergence,
-    /// The first request is sent that is not served.
+    /// The first request that goes unserved is sent.
     Outage,
-    /// A node stops for good, or the cluster should begin to recover and does not.
+    /// A node stops permanently, or the cluster fails to start recovering when it should.
     NoRecovery,
-    /// Any other result that a checker rejects is returned or stored.
+    /// A result is returned or stored that a checker rejects for any other reason.
     UnexpectedResult,
 }
 
 impl IncidentKind {
-    /// The kind in words.
+    /// Returns the human-readable name of the kind.
     pub const fn title(self) -> &'static str {
         match self {
             Self::SplitBrain => "split brain",
@@ -81,24 +83,26 @@ impl IncidentKind {
     }
 }
 
-/// Why an incident happened; see `search::why`. At most nine statements have an event.
+/// An explanation of why an incident happened (see `search::why`). At most nine of its statements
+/// refer to an event.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct ExplanationView {
-    /// The cause, most important statement first. Never empty.
+    /// The statements that describe the cause, most important first. Never empty.
     pub cause: Vec<StatementView>,
-    /// Up to seven events in time order. Each text begins with the time.
+    /// Up to seven events, in time order. The text of each statement begins with the event's time.
     pub story: Vec<StatementView>,
-    /// What reruns with one change showed.
+    /// The results of reruns that each made one change.
     pub counterfactuals: Vec<StatementView>,
-    /// The shrunk run. It is a different run, so these statements have no events.
+    /// A description of the shrunk run. Because it is a different run, these statements refer to no
+    /// events.
     pub minimal: Vec<StatementView>,
 }
 
 /// One statement of an explanation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StatementView {
-    /// A sentence or two.
+    /// The statement, in one or two sentences.
     pub text: String,
-    /// The event that it describes, in the run that is explained.
+    /// The event that the statement describes, in the run being explained.
     pub event: Option<EventId>,
 }

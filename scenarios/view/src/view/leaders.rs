@@ -1,26 +1,28 @@
-//! Who leads, where the leader can change.
+//! Leadership terms, for clusters whose leader can change.
 
 use seedbed_sim::{Instant, NodeId};
 
-/// A replica that led, where the leader can change.
+/// One replica's term as leader, in a cluster whose leader can change.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ReignView {
-    /// Which one.
+    /// The replica that was leader.
     pub node: NodeId,
-    /// Its name.
+    /// The replica's name.
     pub name: String,
-    /// The number of the reign: later ones have greater ones.
+    /// The term's epoch. Later terms have higher epochs.
     pub epoch: u64,
-    /// When it began to lead.
+    /// The time at which the replica became leader.
     pub from: Instant,
-    /// When it led no more; `None`: it leads.
+    /// The time at which the replica stopped leading, or `None` if it still leads.
     pub to: Option<Instant>,
-    /// From when on it only believed that it leads: another led in a later epoch; `None`: that did not come to pass.
+    /// The time at which another replica became leader in a later epoch while this one was still
+    /// acting as leader, or `None` if that never happened.
     pub deposed_at: Option<Instant>,
 }
 
 impl ReignView {
-    /// Whether it leads now and another does in a later epoch.
+    /// Returns whether the replica still acts as leader although a later epoch has a different
+    /// leader.
     pub fn is_deposed(&self) -> bool {
         self.to.is_none() && self.deposed_at.is_some()
     }

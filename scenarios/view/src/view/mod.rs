@@ -1,5 +1,5 @@
-//! The one read-model: everything that panels, reports, pictures and the web page draw. Plain data, made by a session,
-//! so that nobody who draws has to compute what it means.
+//! The single read model, which contains everything that panels, reports, pictures and the web page
+//! draw. A session produces it as plain data, so that drawing code never has to interpret a run.
 
 mod boxes;
 mod cluster;
@@ -43,25 +43,28 @@ pub use storage::{
 pub use sweep::{FailingSeedView, GuaranteeCountView, HistogramView, SweepView};
 pub use table::{ColumnStyle, TableCell, TableColumn, TableLines, TableRow, TableView, Tone};
 
-/// What part of a run a view is asked for.
+/// The part of a run that a view should cover.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Window {
-    /// Charts and lists begin here.
+    /// The time at which charts and lists begin.
     pub from: Instant,
-    /// And end here.
+    /// The time at which charts and lists end.
     pub to: Instant,
-    /// How many points a chart has room for, at least 1; series are gathered into so many, each the largest of its stretch.
+    /// The number of points in a chart, which is at least 1. Each point is the maximum of a series
+    /// over its interval.
     pub columns: u16,
-    /// How many operations and log lines at the most, the latest.
+    /// The maximum number of operations and log lines. The most recent are included.
     pub rows: u16,
-    /// The replicas whose storage is looked at: an engine's insides take a while to describe, so nobody else's are.
+    /// The replicas whose storage to describe. Describing an engine's internals is slow, so all
+    /// other replicas are skipped.
     pub storage: [Option<NodeId>; 2],
-    /// Whether the sections are looked at, the replicated logs among them.
+    /// Whether to include the sections, such as the replicated logs.
     pub logs: bool,
 }
 
 impl Window {
-    /// A stretch without operations, log lines and insides: what faults, anomalies and nodes there are.
+    /// Returns a window that includes faults, anomalies and nodes, but no operations, log lines or
+    /// internals.
     pub const fn plain(from: Instant, to: Instant) -> Self {
         Self {
             from,
@@ -74,234 +77,244 @@ impl Window {
     }
 }
 
-/// A run at one moment.
+/// The state of a run at one moment.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct View {
-    /// The scenario's name in the catalog, or its file.
+    /// The scenario's name in the catalogue, or its file name.
     pub scenario: String,
-    /// Its title.
+    /// The scenario's title.
     pub title: String,
-    /// The seed.
+    /// The seed of the run.
     pub seed: u64,
-    /// The window that was asked for.
+    /// The window that was requested.
     pub window: Window,
-    /// Virtual time.
+    /// The current virtual time.
     pub now: Instant,
-    /// When the scenario's own run ends (heal and settle come after).
+    /// The duration of the scenario itself, excluding the healing and settling that follow.
     pub duration: Span,
-    /// Steps taken so far: events of the world, client operations and faults, in one count.
+    /// The number of steps so far, counting world events, client operations and faults together.
     pub step: u64,
-    /// Events in the trace so far.
+    /// The number of events in the trace so far.
     pub events: u64,
-    /// Why the run went no further, once it is over.
+    /// The reason why the run stopped, if it has ended.
     pub ended: Option<String>,
-    /// Replicas first, then services, then clients, in the scenario's order.
+    /// The nodes in the scenario's order, with replicas first, then services, then clients.
     pub nodes: Vec<NodeView>,
-    /// Who led when, in the order in which they began; empty where the leader never changes.
+    /// The leadership terms, in order of their start times. This is empty if the leader never
+    /// changes.
     pub reigns: Vec<ReignView>,
-    /// From when until when replicas that accept writes did not all hold the same; without an end they still don't.
+    /// The periods during which replicas that accept writes had different contents. A period
+    /// without an end is still ongoing.
     pub apart: Vec<(Instant, Option<Instant>)>,
-    /// How far each follower is behind.
+    /// The replication lag of each follower.
     pub lag: Vec<LagSeries>,
     /// The latest operations, oldest first.
     pub operations: Vec<OperationView>,
-    /// All anomalies so far, in the order they were found.
+    /// All anomalies so far, in the order in which they were found.
     pub anomalies: Vec<Arc<AnomalyView>>,
-    /// Faults that hold or have held, in the order they began, and those that the scenario still has in store.
+    /// The past and active faults in order of their start times, together with the faults that the
+    /// scenario has yet to inject.
     pub faults: Vec<FaultView>,
-    /// Messages on the way, soonest first.
+    /// The messages in flight, earliest arrival first.
     pub in_flight: Vec<MessageView>,
-    /// The latest trace events in words, oldest first.
+    /// Descriptions of the latest trace events, oldest first.
     pub log: Vec<LogLine>,
-    /// The storage of the replicas that the window asks for, in its order.
+    /// The storage of the replicas that the window requests, in the same order.
     pub storage: Vec<StorageView>,
-    /// The sections as charts, if the window asks for them. See `Session::protocol_sections`
-    /// for tables and graphs.
+    /// The sections as charts, if the window requests them. See `Session::protocol_sections` for
+    /// tables and graphs.
     pub sections: Vec<SectionView>,
-    /// What each expectation of the scenario says so far.
+    /// The current status of each of the scenario's expectations.
     pub expectations: Vec<ExpectationView>,
 }
 
-/// Whether a node runs.
+/// The run state of a node.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum NodeState {
-    /// It runs.
+    /// The node is running.
     Up,
-    /// It is about to boot.
+    /// The node is about to boot.
     Starting,
-    /// It crashed, or halted, and was not restarted.
+    /// The node has crashed or halted, and has not been restarted.
     Down,
-    /// It is paused.
+    /// The node is paused.
     Paused,
 }
 
-/// One node.
+/// The state of one node.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct NodeView {
-    /// Which one.
+    /// The node's ID.
     pub id: NodeId,
-    /// Its name in the scenario.
+    /// The node's name in the scenario.
     pub name: String,
-    /// The site it stands in; empty where the scenario names none.
+    /// The node's site, or an empty string if the scenario names none.
     pub site: String,
-    /// `leader`, `follower`, `client` or `service`.
+    /// The node's role, which is `leader`, `follower`, `client` or `service`.
     pub role: String,
-    /// Whether it takes part in replication (clients and services do not).
+    /// Whether the node takes part in replication. Clients and services do not.
     pub is_replica: bool,
-    /// Whether it runs.
+    /// The node's run state.
     pub state: NodeState,
-    /// Log entries written.
+    /// The number of log entries that have been written.
     pub written: u64,
-    /// Log entries durable.
+    /// The number of log entries that are durable.
     pub durable: u64,
-    /// Log entries applied.
+    /// The number of log entries that have been applied.
     pub applied: u64,
-    /// Keys held; `None` for clients, and where the engine can't tell without a scan.
+    /// The number of keys stored, or `None` for clients and for engines that would need a scan to
+    /// count them.
     pub keys: Option<u64>,
-    /// How many entries it is behind the leader; `None` for leaders and clients.
+    /// The number of entries by which the node is behind the leader, or `None` for leaders and
+    /// clients.
     pub lag_entries: Option<u64>,
-    /// The bytes of these entries.
+    /// The total size of the missing entries, in bytes.
     pub lag_bytes: Option<u64>,
-    /// How long ago the leader wrote the oldest entry that it lacks; zero when it lacks none.
+    /// The time since the leader wrote the oldest entry that the node is missing, or zero if none
+    /// is missing.
     pub lag_time: Option<Span>,
-    /// What waits in its inbox.
+    /// The number of items waiting in the node's inbox.
     pub queued: u64,
-    /// How many times it was restarted.
+    /// The number of times that the node has been restarted.
     pub restarts: u32,
-    /// What its wall clock is off by, in nanoseconds (positive: ahead).
+    /// The error of the node's wall clock, in nanoseconds. It is positive if the clock is ahead.
     pub clock_error_nanos: i64,
-    /// One short line on what it is doing; may be empty.
+    /// A short, one-line description of the node's current activity. May be empty.
     pub doing: String,
 }
 
-/// How far one follower was behind, over the window: one value a column.
+/// One follower's lag over the window, with one value per column.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LagSeries {
-    /// The follower.
+    /// The follower's ID.
     pub node: NodeId,
-    /// Its name.
+    /// The follower's name.
     pub name: String,
-    /// Entries behind, the largest in each column; `None` where the run has not got yet, or the node was down.
+    /// The maximum lag in entries for each column, or `None` if the run has not reached that column
+    /// or the node was down.
     pub entries: Vec<Option<u64>>,
-    /// Bytes behind, the most in each column.
+    /// The maximum lag in bytes for each column.
     pub bytes: Vec<Option<u64>>,
-    /// Time behind, the longest in each column.
+    /// The maximum time lag for each column.
     pub time: Vec<Option<Span>>,
 }
 
-/// How an operation stands.
+/// The status of an operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum OperationState {
-    /// No answer yet.
+    /// The operation has had no response yet.
     Open,
-    /// It happened.
+    /// The operation took effect.
     Ok,
-    /// It surely did not.
+    /// The operation definitely did not take effect.
     Fail,
-    /// Nobody knows.
+    /// It is unknown whether the operation took effect.
     Info,
 }
 
-/// One operation of a client.
+/// A client operation.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct OperationView {
-    /// When it was invoked.
+    /// The time at which the operation was invoked.
     pub invoked_at: Instant,
-    /// When it ended, if it has.
+    /// The time at which the operation completed, if it has.
     pub completed_at: Option<Instant>,
     /// The user's name.
     pub user: String,
-    /// `read`, `write` or `delete`.
+    /// The kind of operation, which is `read`, `write` or `delete`.
     pub function: String,
-    /// The key.
+    /// The key that the operation accesses.
     pub key: String,
-    /// What was written, or what the read returned (`∅` for an absent key), or why it has no result.
+    /// The value written or read (`∅` for an absent key), or the reason why there is no result.
     pub result: String,
-    /// The replica that answered; empty while open.
+    /// The replica that responded, or an empty string while the operation is open.
     pub replica: String,
-    /// How it stands.
+    /// The operation's status.
     pub state: OperationState,
-    /// How long it took, from when it was meant to begin.
+    /// The operation's latency, measured from its intended start time.
     pub latency: Option<Span>,
-    /// Whether it is part of a witness of an anomaly.
+    /// Whether the operation is part of an anomaly's witness.
     pub in_witness: bool,
     /// The trace event of the invocation.
     pub event: EventId,
 }
 
-/// A guarantee that fell.
+/// A violation of a guarantee.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct AnomalyView {
-    /// When it could be seen.
+    /// The time at which the violation became visible.
     pub at: Instant,
-    /// The step at which it could be seen, for jumping there.
+    /// The simulation step at which the violation became visible. It is used to jump to the
+    /// violation.
     pub step: u64,
-    /// The guarantee, by the name of its checker: `read-your-writes-in-real-time`.
+    /// The name of the guarantee's checker, such as `read-your-writes-in-real-time`.
     pub guarantee: String,
-    /// One line: who saw what, and what they should have seen.
+    /// A one-line summary of what a client saw and what it should have seen.
     pub summary: String,
-    /// The witness told in virtual time, a line for each operation.
+    /// A description of the witness in virtual time, with one line per operation.
     pub story: Vec<String>,
-    /// The operations of the witness, in the order in which the story tells them.
+    /// The operations of the witness, in the same order as in `story`.
     pub operations: Vec<OperationId>,
 }
 
-/// A fault of the run.
+/// A fault in the run.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultView {
-    /// For lifting it; `None` while it has not begun.
+    /// The ID with which the fault can be lifted, or `None` if it has not begun.
     pub id: Option<FaultId>,
-    /// When it began, or will begin.
+    /// The time at which the fault began or will begin.
     pub from: Instant,
-    /// When it was lifted, or will be.
+    /// The time at which the fault was or will be lifted.
     pub to: Option<Instant>,
-    /// `crash f2`, `cut l1 ⇄ f2`.
+    /// A short description, such as `crash f2` or `cut l1 ⇄ f2`.
     pub what: String,
-    /// The fault itself, so that a key press can find the one it ought to lift.
+    /// The fault itself. A key press uses it to find the fault that should be lifted.
     pub fault: Fault,
-    /// Whether it holds now.
+    /// Whether the fault is currently active.
     pub active: bool,
-    /// The node that has brought it about, by having another switched off; `None`: it comes from outside.
+    /// The node that caused the fault by powering off another node, or `None` if the fault was
+    /// injected from outside.
     pub by: Option<NodeId>,
 }
 
-/// A message on its way.
+/// A message in flight.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MessageView {
-    /// Who sent it.
+    /// The sender.
     pub from: NodeId,
-    /// Who will get it.
+    /// The receiver.
     pub to: NodeId,
-    /// Its kind.
+    /// The kind of message.
     pub kind: String,
-    /// When it left.
+    /// The time at which the message was sent.
     pub left_at: Instant,
-    /// When it should arrive.
+    /// The time at which the message is due to arrive.
     pub arrives_at: Instant,
 }
 
-/// One event of the trace, in words.
+/// A human-readable description of one trace event.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct LogLine {
-    /// Which event.
+    /// The event's ID.
     pub event: EventId,
-    /// When.
+    /// The time of the event.
     pub at: Instant,
-    /// The event that caused it; [`EventId::OUTSIDE`] for none.
+    /// The event that caused this one, or [`EventId::OUTSIDE`] if there is none.
     pub cause: EventId,
-    /// The node it happened at; `None` for the world itself.
+    /// The node at which the event happened, or `None` for the world itself.
     pub node: Option<NodeId>,
-    /// `deliver`, `drop`, `crash`: for colour and filter.
+    /// The kind of event, such as `deliver`, `drop` or `crash`, which is used for colouring and
+    /// filtering.
     pub kind: String,
-    /// The event in one line.
+    /// A one-line description of the event.
     pub text: String,
 }
 
-/// What a scenario expects, and how that stands.
+/// One of a scenario's expectations, with its current status.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct ExpectationView {
-    /// `read-your-writes-in-real-time is violated`.
+    /// A statement of the expectation, such as `read-your-writes-in-real-time is violated`.
     pub text: String,
-    /// Whether it is met by now; `None` while it can't be judged.
+    /// Whether the expectation is met so far, or `None` if it cannot be checked yet.
     pub met: Option<bool>,
 }

@@ -1,29 +1,31 @@
-//! Sections with a general kind: a table, a graph or a chart.
+//! Protocol-specific sections, each of which is a table, a graph or a chart.
 //!
-//! The lab (`tui/src/panels/sections.rs`), the report (`report/sections.rs`) and pictures (`draw/sections/`) draw each kind, and know no
-//! section by name. `session/sections/` explains where sections come from.
+//! The lab (`tui/src/panels/sections.rs`), the report (`report/sections.rs`) and the picture
+//! renderer (`draw/sections/`) draw each kind of section generically, without referring to any
+//! section by name. `session/sections/` explains how sections are produced.
 
 use seedbed_sim::{EventId, Instant};
 
 use super::{GraphView, SectionView, TableCell, TableView};
 
-/// Something that only some families of protocols have, such as quorums, conflicts or a ring.
+/// A view of a feature that only some protocol families have, such as quorums, conflicts or a hash
+/// ring.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct ProtocolSection {
-    /// What it is, in a word or two: `Quorums`.
+    /// A title of one or two words, such as `Quorums`.
     pub title: String,
-    /// The main facts, the most important first, separated by ` · `. May be empty.
+    /// The main facts, most important first, separated by ` · `. May be empty.
     pub summary: String,
-    /// Its contents.
+    /// The section's contents.
     pub kind: SectionKind,
     /// The marks that the contents may use, each with its meaning.
     pub legend: &'static [(&'static str, &'static str)],
-    /// Remarks, such as what the contents leave out.
+    /// Additional remarks, such as what the contents omit.
     pub notes: Vec<String>,
-    /// Whether it lists events of the run, rather than the state at one moment.
+    /// Whether the section lists events of the run, rather than the state at one moment.
     pub is_history: bool,
-    /// Whether a report includes it.
+    /// Whether reports include the section.
     pub is_reported: bool,
 }
 
@@ -33,23 +35,23 @@ pub struct ProtocolSection {
 pub enum SectionKind {
     /// Rows and columns of text.
     Table(TableView),
-    /// Items, and which came from which.
+    /// A graph that shows which items were derived from which.
     Graph(GraphView),
     /// Rows of boxes along one axis, with facts below them.
     Chart(SectionView),
 }
 
-/// A moment that is worth a look although it is no anomaly, such as a stale answer or a repair.
+/// A noteworthy event that is not an anomaly, such as a stale response or a repair.
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct HighlightView {
-    /// When it happened.
+    /// The time of the highlight.
     pub at: Instant,
-    /// The last event of the step in which it happened.
+    /// The last event of the step in which the highlight occurred.
     pub event: EventId,
-    /// What it is: `stale answer`.
+    /// A short title, such as `stale answer`.
     pub title: &'static str,
-    /// What happened, in one line.
+    /// A one-line description.
     pub summary: String,
 }
 
@@ -66,7 +68,7 @@ impl HighlightView {
 }
 
 impl ProtocolSection {
-    /// A section that shows the state at one moment, and that reports leave out.
+    /// Creates a section that shows the state at one moment and is omitted from reports.
     pub fn new(title: impl Into<String>, summary: impl Into<String>, kind: SectionKind) -> Self {
         Self {
             title: title.into(),
@@ -102,7 +104,7 @@ impl ProtocolSection {
         }
     }
 
-    /// The meanings of the marks that occur in `shown`, and then the notes.
+    /// Returns the meanings of the marks that occur in `shown`, followed by the notes.
     pub fn footnotes<'a>(&self, shown: impl Iterator<Item = &'a TableCell>) -> Vec<String> {
         let shown: Vec<&TableCell> = shown.collect();
         let is_shown = |mark: &str| shown.iter().any(|it| it.text.contains(mark));
@@ -118,7 +120,7 @@ impl ProtocolSection {
         legend.chain(self.notes.iter().cloned()).collect()
     }
 
-    /// The contents as a table for text; `None` for a chart.
+    /// Returns the contents as a table for text output, or `None` if the section is a chart.
     pub fn to_table(&self) -> Option<TableView> {
         match &self.kind {
             SectionKind::Table(table) => Some(table.clone()),

@@ -1,4 +1,5 @@
-//! Charts: the kind of [section](super::ProtocolSection) that consists of rows of boxes along one axis, with facts below them.
+//! Charts, which are [sections](super::ProtocolSection) that consist of rows of boxes along one
+//! axis, with facts below them.
 //!
 //! ```text
 //!   Logs · they part after entry 2                      title, and a line beside it
@@ -14,75 +15,77 @@ use super::boxes::{BarsView, FactView, PartView};
 /// A section in the form of a chart.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SectionView {
-    /// What it is, in a word or two: `Logs`.
+    /// A title of one or two words, such as `Logs`.
     pub title: String,
-    /// What is to be seen there, in a line; may be empty.
+    /// A one-line summary shown beside the title. May be empty.
     pub aside: String,
-    /// What the places of its boxes are.
+    /// The unit of the boxes' positions.
     pub places: PlacesView,
-    /// Places that concern all rows, in their order.
+    /// The marked positions, which apply to all rows, in order.
     pub marks: Vec<MarkView>,
-    /// The place to be seen where not all have room; `None`: the last.
+    /// The position to keep visible if not all positions fit, or `None` to show the last ones.
     pub focus: Option<u64>,
-    /// Its rows of boxes.
+    /// The chart's rows of boxes.
     pub bars: BarsView,
-    /// What else there is to say.
+    /// Additional facts, shown below the rows.
     pub facts: Vec<FactView>,
-    /// Whether it tells something that a report on the run should have.
+    /// Whether the run's report should include the section.
     pub is_reported: bool,
 }
 
-/// What the places of boxes are.
+/// The unit in which the positions of boxes are given.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub enum PlacesView {
-    /// Thousandths of the row, which are scaled to the room there is.
+    /// Thousandths of the row, scaled to the available width.
     #[default]
     Thousandths,
-    /// Things that are counted, such as the entries of a log. Each is drawn by itself; where not all have room, some are shown.
+    /// Discrete items, such as log entries. Each item is drawn separately, and only a subset is
+    /// shown if they do not all fit.
     Counted {
-        /// What one of them is called: `entry`.
+        /// The name of a single item, such as `entry`.
         name: String,
     },
 }
 
-/// A place that concerns all rows.
+/// A marked position that applies to all rows.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct MarkView {
-    /// The place.
+    /// The position of the mark.
     pub at: u64,
-    /// What is there.
+    /// A description of the marked position.
     pub words: String,
 }
 
-/// The places of a section that are shown, where they are counted.
+/// The visible range of a section whose positions are discrete items.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Shown {
-    /// The first.
+    /// The first visible position.
     pub first: u64,
-    /// The first that is no longer shown.
+    /// The end of the range (exclusive).
     pub end: u64,
 }
 
 impl Shown {
-    /// How many they are.
+    /// Returns the number of visible positions.
     pub fn count(self) -> u64 {
         self.end - self.first
     }
 
-    /// Whether a place is among them.
+    /// Returns whether a position is visible.
     pub fn holds(self, place: u64) -> bool {
         (self.first..self.end).contains(&place)
     }
 }
 
 impl SectionView {
-    /// All of its boxes.
+    /// Returns the boxes of all rows.
     pub fn parts(&self) -> impl Iterator<Item = &PartView> {
         self.bars.rows.iter().flat_map(|row| &row.parts)
     }
 
-    /// Which places to show where so many have room: all, if they do; else those around the focus, or the last. `None` where
-    /// places are not counted.
+    /// Returns the positions to show when there is space for `room` of them. If they do not all
+    /// fit, selects those around the focus or, without a focus, the last ones. Returns `None` if
+    /// the positions are not discrete items.
     pub fn shown(&self, room: u64) -> Option<Shown> {
         if self.places == PlacesView::Thousandths {
             return None;

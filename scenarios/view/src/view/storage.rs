@@ -1,76 +1,76 @@
-//! What a replica keeps its keys in, ready to be drawn: amplification, facts in words, and the engine's structure as rows
-//! of boxes or as a tree of pages.
+//! Views of a replica's storage engine, which show its amplification factors, facts in text form,
+//! and its structure as rows of boxes or a tree of pages.
 //!
 //! ```text
-//!   engines whose files are written from front to back     [Bars]     B-trees                              [TreeView]
+//!   engines whose files are written sequentially           [Bars]     B-trees                              [TreeView]
 //!
 //!   memtable  ██████▒▒▒▒▒▒   812 of 1024 bytes                        root    [▃]           1 page
 //!   level 0   ███14███  ██12█████   2 of 3 runs                       leaves  [▅][▇][▂]     3 pages, 58 % full
 //!   level 1   ██7██ ███9███ ██8██   3.8 of 4 KiB                      path    page 1 → page 4
 //! ```
 //!
-//! Rows of boxes are those of [`boxes`](super::boxes); their places are thousandths, so that whoever draws scales them to the room
-//! there is.
+//! The rows of boxes are defined in [`boxes`](super::boxes). Their positions are in thousandths, so
+//! a renderer can scale them to the available width.
 
 use seedbed_sim::{Instant, NodeId};
 
 use super::boxes::{BarsView, FactView, RowView};
 
-/// What one replica keeps its keys in.
+/// One replica's storage engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct StorageView {
     /// The replica.
     pub node: NodeId,
-    /// Its name.
+    /// The replica's name.
     pub name: String,
-    /// The engine's name, as scenario files have it.
+    /// The engine's name, as written in scenario files.
     pub engine: String,
-    /// One line on this kind of engine.
+    /// A one-line description of this kind of engine.
     pub about: String,
-    /// The engine as it is now; `None` while the replica does not run: its memory is gone then, and what its disk holds
-    /// shows when it is opened again.
+    /// The engine's current state, or `None` while the replica is down. A replica that is down has
+    /// lost its memory, and its disk contents become visible only when the engine is reopened.
     pub inside: Option<InsideView>,
-    /// What happened inside it of late, such as flushes, merges and checkpoints, the latest first.
+    /// Recent events in the engine, such as flushes, merges and checkpoints, newest first.
     pub events: Vec<EventView>,
 }
 
-/// Something that happened inside an engine.
+/// An event inside an engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct EventView {
-    /// When.
+    /// The time of the event.
     pub at: Instant,
-    /// What, in words.
+    /// A description of the event.
     pub text: String,
 }
 
-/// An engine as it is now.
+/// The current state of an engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct InsideView {
-    /// Bytes written to files for each byte that users gave.
+    /// Write amplification: the bytes written to files for each byte that users wrote.
     pub write: Ratio,
-    /// Bytes read from files for each byte that users got.
+    /// Read amplification: the bytes read from files for each byte returned to users.
     pub read: Ratio,
-    /// Bytes in files for each byte that lives.
+    /// Space amplification: the bytes stored in files for each byte of live data.
     pub space: Ratio,
-    /// More about it, in the order in which it should be read.
+    /// Further facts about the engine, in reading order.
     pub facts: Vec<FactView>,
-    /// What it is made of.
+    /// The engine's structure.
     pub shape: ShapeView,
 }
 
-/// Amplification: how much the disk has to do for what users see, since the engine was opened.
+/// An amplification factor: the ratio of disk bytes to user bytes since the engine was opened.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct Ratio {
-    /// So many bytes of the disk …
+    /// The number of disk bytes.
     pub bytes: u64,
-    /// … for so many of users; `None` where the engine does not know.
+    /// The number of user bytes, or `None` if the engine does not know it.
     pub per_bytes: Option<u64>,
-    /// Whether the bytes of users are estimated.
+    /// Whether the number of user bytes is an estimate.
     pub is_estimate: bool,
 }
 
 impl Ratio {
-    /// The ratio in hundredths; `None` where there is nothing to divide by.
+    /// Returns the ratio in hundredths, or `None` if the divisor is zero or unknown.
     pub fn hundredths(self) -> Option<u64> {
         let per = self.per_bytes.filter(|&per| per > 0)?;
         let hundredths = u128::from(self.bytes) * 100 / u128::from(per);
@@ -78,10 +78,10 @@ impl Ratio {
     }
 }
 
-/// What an engine is made of.
+/// The structure of an engine.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum ShapeView {
-    /// Nothing that could be drawn: a map in memory.
+    /// An in-memory map, which has no structure to draw.
     Plain,
     /// Rows of boxes.
     Bars(BarsView),
@@ -92,47 +92,49 @@ pub enum ShapeView {
 /// A tree of pages.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TreeView {
-    /// The levels, the root's first.
+    /// The levels of the tree, starting at the root.
     pub levels: Vec<TreeLevelView>,
-    /// The pages that the last operation looked at, one list for each time that it began at the root.
+    /// The pages that the last operation visited, with one list for each descent from the root.
     pub paths: Vec<Vec<PageView>>,
-    /// Pages of the file that the tree uses, those that wait for snapshots to go, and those that are free.
+    /// A breakdown of the file's pages into those in the tree, those retained for snapshots, and
+    /// those that are free.
     pub use_of_file: RowView,
 }
 
 /// One level of a tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct TreeLevelView {
-    /// `root`, `inner`, `leaves`.
+    /// The level's name: `root`, `inner` or `leaves`.
     pub name: String,
-    /// How many pages it has and how full they are.
+    /// A note on the number of pages in the level and how full they are.
     pub note: String,
-    /// Its pages in the order of keys: all, or those around the one that the last operation looked at.
+    /// The level's pages in key order. These are either all of its pages, or those around the page
+    /// that the last operation visited.
     pub pages: Vec<PageView>,
-    /// How many stand before these.
+    /// The number of pages omitted before `pages`.
     pub before: u64,
-    /// How many stand after these.
+    /// The number of pages omitted after `pages`.
     pub after: u64,
-    /// How many pages are filled up to a tenth, two tenths, and so on.
+    /// A histogram of the pages by fill factor, in steps of one tenth.
     pub fills: [u64; 10],
 }
 
 /// A page of a tree.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct PageView {
-    /// Its number.
+    /// The page number.
     pub page: u32,
-    /// How full it is, in thousandths; `None` for a page that is not in memory.
+    /// The fill factor in thousandths, or `None` if the page is not in memory.
     pub fill_per_mille: Option<u64>,
-    /// Whether the file has something else.
+    /// Whether the page differs from its copy in the file.
     pub is_dirty: bool,
-    /// Whether the last operation looked at it.
+    /// Whether the last operation visited the page.
     pub is_on_path: bool,
-    /// All about it: `leaf, 32 rows, 2.1 KiB of 4.0 KiB`.
+    /// A full description, such as `leaf, 32 rows, 2.1 KiB of 4.0 KiB`.
     pub words: String,
 }
 
-/// Bytes for people: `812 bytes`, `3.4 KiB`.
+/// Formats a byte count in human-readable form, such as `812 bytes` or `3.4 KiB`.
 pub fn bytes(count: u64) -> String {
     let scaled = |shift: u32| count as f64 / (1_u64 << shift) as f64;
     match count {

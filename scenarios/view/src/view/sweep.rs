@@ -1,55 +1,55 @@
-//! A sweep while it runs.
+//! Views of a sweep in progress.
 
-/// What a sweep has found so far.
+/// The results of a sweep so far.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SweepView {
-    /// How many seeds it will run.
+    /// The total number of seeds to run.
     pub seeds: u64,
-    /// How many have finished.
+    /// The number of seeds that have finished.
     pub finished: u64,
-    /// How many of those violated a guarantee.
+    /// The number of finished seeds that violated a guarantee.
     pub failing: u64,
-    /// The failing seeds with the fewest events, the shortest first.
+    /// The failing seeds with the fewest events, shortest first.
     pub shortest: Vec<FailingSeedView>,
-    /// The guarantees that were judged, those that were violated first.
+    /// The guarantees that were checked, starting with those that were violated.
     pub guarantees: Vec<GuaranteeCountView>,
-    /// The measures that were not always zero.
+    /// A histogram for each measure that was non-zero in at least one run.
     pub histograms: Vec<HistogramView>,
 }
 
 /// A seed that violated a guarantee.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct FailingSeedView {
-    /// The length of its trace.
+    /// The number of events in the run's trace.
     pub events: u64,
     /// The seed.
     pub seed: u64,
-    /// The guarantees that it violated, and why it broke off if it did.
+    /// The guarantees that the run violated and, if it was aborted, the reason.
     pub violated: Vec<String>,
 }
 
-/// How often a guarantee was violated.
+/// The violation counts for one guarantee.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct GuaranteeCountView {
-    /// The name of its checker.
+    /// The name of the guarantee's checker.
     pub name: String,
-    /// The runs that violated it.
+    /// The number of runs that violated the guarantee.
     pub violated: u64,
-    /// The runs in which it could be judged.
+    /// The number of runs in which the guarantee could be checked.
     pub judged: u64,
-    /// The seed of the shortest violation.
+    /// The seed of the shortest violating run.
     pub shortest_seed: Option<u64>,
 }
 
-/// How a measure is distributed over seeds.
+/// The distribution of a measure over seeds.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct HistogramView {
-    /// What was measured.
+    /// The name of the measure.
     pub measure: String,
     /// The smallest value, with its unit.
     pub min: String,
     /// The largest value, with its unit.
     pub max: String,
-    /// The number of runs in each of some equally wide bins between the two.
+    /// The number of runs in each equal-width bin between `min` and `max`.
     pub bins: Vec<u64>,
 }

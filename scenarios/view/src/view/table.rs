@@ -1,4 +1,4 @@
-//! Tables. `table_layout.rs` lays them out as text.
+//! The types that describe tables. `table_layout.rs` lays tables out as text.
 
 use serde::Serialize;
 
@@ -6,9 +6,9 @@ use serde::Serialize;
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct TableView {
-    /// From left to right.
+    /// The columns, from left to right.
     pub columns: Vec<TableColumn>,
-    /// From the top. Each has a cell for each column.
+    /// The rows, from top to bottom. Each row has one cell for each column.
     pub rows: Vec<TableRow>,
 }
 
@@ -17,24 +17,25 @@ pub struct TableView {
 #[serde(transparent)]
 #[non_exhaustive]
 pub struct TableColumn {
-    /// Its heading.
+    /// The column's heading.
     pub title: String,
-    /// How it is laid out.
+    /// The column's layout style.
     #[serde(skip)]
     pub style: ColumnStyle,
 }
 
-/// How a column is laid out.
+/// The layout style of a column.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub enum ColumnStyle {
-    /// Words, which may wrap.
+    /// Text that may wrap.
     Text,
-    /// Words that are left out if the table is too wide.
+    /// Text that is omitted if the table is too wide.
     Optional,
-    /// A time or a number, on one line and aligned to the right.
+    /// A time or a number, right-aligned on a single line.
     Number,
-    /// Characters that form a drawing. A cell's second line is repeated while the other cells wrap.
+    /// Characters that form a drawing. When other cells in the row wrap, the second line of this
+    /// cell is repeated beside them.
     Drawing,
 }
 
@@ -43,24 +44,24 @@ pub enum ColumnStyle {
 #[serde(transparent)]
 #[non_exhaustive]
 pub struct TableRow {
-    /// From left to right.
+    /// The cells, from left to right.
     pub cells: Vec<TableCell>,
-    /// Whether it is kept longer than the others if there are too few lines.
+    /// Whether the row is kept in preference to others when there is not enough room for all rows.
     #[serde(skip)]
     pub is_notable: bool,
 }
 
-/// A text that can be understood without its tone.
+/// A cell of a table. Its text must be understandable without the colour that its tone provides.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize)]
 #[non_exhaustive]
 pub struct TableCell {
-    /// What it says.
+    /// The cell's text.
     pub text: String,
-    /// What colour adds to it.
+    /// The tone, which determines the cell's colour.
     pub tone: Tone,
 }
 
-/// The kind of news that a text gives. A greater one deserves more attention.
+/// The significance of a piece of text. Tones are ordered by how much attention they deserve.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord, Serialize)]
 #[serde(rename_all = "lowercase")]
 #[non_exhaustive]
@@ -70,11 +71,11 @@ pub enum Tone {
     /// Neither good nor bad.
     #[default]
     Plain,
-    /// As it should be.
+    /// A correct or desirable result.
     Good,
-    /// Unusual, or not decided yet.
+    /// An unusual or undecided result.
     Warning,
-    /// Something went wrong.
+    /// A failure.
     Bad,
 }
 
@@ -82,14 +83,14 @@ pub enum Tone {
 #[derive(Clone, Debug, PartialEq, Eq)]
 #[non_exhaustive]
 pub struct TableLines {
-    /// The pieces of each line, including their padding. Control characters are written out.
+    /// The segments of each line, including their padding. Control characters are escaped.
     pub lines: Vec<Vec<TableCell>>,
-    /// How many rows were left out.
+    /// The number of rows that were omitted.
     pub omitted_rows: usize,
 }
 
 impl TableColumn {
-    /// A column with this heading.
+    /// Creates a column with the given heading and style.
     pub fn new(title: impl Into<String>, style: ColumnStyle) -> Self {
         let title = title.into();
         Self { title, style }
@@ -97,7 +98,7 @@ impl TableColumn {
 }
 
 impl TableRow {
-    /// A row that is not notable.
+    /// Creates a row that is not marked as notable.
     pub fn new(cells: Vec<TableCell>) -> Self {
         Self {
             cells,
@@ -105,14 +106,15 @@ impl TableRow {
         }
     }
 
-    /// Sets whether the row is kept longer than others when there are too few lines.
+    /// Sets whether the row is kept in preference to others when there is not enough room for all
+    /// rows.
     pub fn with_notable(self, is_notable: bool) -> Self {
         Self { is_notable, ..self }
     }
 }
 
 impl TableCell {
-    /// A cell with this text.
+    /// Creates a cell with the given text and tone.
     pub fn new(text: impl Into<String>, tone: Tone) -> Self {
         let text = text.into();
         Self { text, tone }
@@ -120,12 +122,12 @@ impl TableCell {
 }
 
 impl TableView {
-    /// A table with these columns and rows.
+    /// Creates a table with the given columns and rows.
     pub fn new(columns: Vec<TableColumn>, rows: Vec<TableRow>) -> Self {
         Self { columns, rows }
     }
 
-    /// All cells, row by row.
+    /// Returns all cells, row by row.
     pub fn cells(&self) -> impl Iterator<Item = &TableCell> + Clone {
         self.rows.iter().flat_map(|it| &it.cells)
     }

@@ -1,7 +1,9 @@
-//! Tables as lines of text.
+//! Lays out tables as lines of text.
 //!
-//! A table that is too wide first loses its optional columns. Its cells then wrap, in the columns where that adds the fewest lines. If whole
-//! words do not fit side by side, long ones are broken and the columns move closer together. If even that is not enough, each row becomes a paragraph.
+//! If a table is too wide, its optional columns are dropped first. Cells are then wrapped, starting
+//! with the columns in which wrapping adds the fewest lines. If whole words do not fit side by
+//! side, long words are broken and the columns move closer together. If even that is not enough,
+//! each row becomes a paragraph.
 
 use seedbed_text::visible;
 
@@ -23,24 +25,25 @@ const SPACINGS: [Spacing; 3] = [
     },
 ];
 
-/// The indentation of a paragraph's later lines.
+/// The indentation of every line of a paragraph after the first.
 const INDENT: usize = 2;
 
 #[derive(Clone, Copy)]
 struct Spacing {
-    /// Spaces between columns.
+    /// The number of spaces between columns.
     gap: usize,
-    /// A longer word is broken rather than widening its column.
+    /// The maximum width of a word. A wider word is broken so that it does not widen its column.
     word_max: usize,
 }
 
-/// Gives the width of a text in columns.
+/// A function that returns the display width of a string, in columns.
 type Measure<'a> = &'a dyn Fn(&str) -> usize;
 
 impl TableView {
-    /// Lays the table out in `width` columns, as `measure` counts them.
+    /// Lays out the table in `width` columns, using `measure` to determine the width of text.
     ///
-    /// To stay within `lines_max` it leaves out rows from the top, the notable ones last. The last row always stays.
+    /// To stay within `lines_max` lines, rows are omitted from the top, with notable rows omitted
+    /// last. The final row is always kept.
     pub fn lines(&self, width: usize, lines_max: usize, measure: Measure<'_>) -> TableLines {
         let mut rows: Vec<&TableRow> = self.rows.iter().collect();
         let omit_one = |rows: &mut Vec<&TableRow>| {
@@ -80,7 +83,7 @@ struct GridColumn {
 }
 
 struct GridCell {
-    /// Each with its width.
+    /// The cell's words, each with its width.
     words: Vec<(String, usize)>,
     tone: Tone,
 }
@@ -150,7 +153,7 @@ impl<'a> Grid<'a> {
             .collect()
     }
 
-    /// Narrows the column that can best afford it.
+    /// Narrows the column that can be narrowed with the fewest additional lines.
     fn narrow(&mut self) {
         let heights: Vec<usize> = (0..self.row_count())
             .map(|row| {
@@ -207,7 +210,7 @@ impl<'a> Grid<'a> {
         (0..height).map(line).collect()
     }
 
-    /// Each row as its cells one after the other, with their headings.
+    /// Formats each row as a paragraph, in which every cell is preceded by its column heading.
     fn paragraphs(&self, width: usize) -> Vec<Vec<TableCell>> {
         let mut lines = Vec::new();
         for row in 1..self.row_count() {
@@ -248,7 +251,7 @@ impl GridColumn {
         }
     }
 
-    /// How many lines a cell takes at a width.
+    /// Returns the number of lines that a cell occupies at the given width.
     fn height(&self, row: usize, width: usize) -> usize {
         if self.style == ColumnStyle::Drawing {
             return 1;
@@ -288,7 +291,8 @@ impl GridCell {
     }
 }
 
-/// The parts of a text that no line break may divide. A mark stays with the next word, and a unit with its number.
+/// Splits text into parts that must not be broken across lines. A mark stays with the next word,
+/// and a unit stays with its number.
 fn words(text: &str) -> Vec<String> {
     let mut words: Vec<String> = Vec::new();
     for word in text.split(' ').filter(|it| !it.is_empty()) {

@@ -1,4 +1,5 @@
-//! Ticks on a time axis: round steps and exact labels. The lab and the pictures share them.
+//! Ticks on a time axis, with round step sizes and exact labels. Both the lab and the picture
+//! renderer use this module.
 
 use seedbed_sim::Span;
 
@@ -7,13 +8,15 @@ const SECOND_NANOS: u64 = 1_000 * MILLISECOND_NANOS;
 const MINUTE_NANOS: u64 = 60 * SECOND_NANOS;
 const DAY_NANOS: u64 = 24 * 60 * MINUTE_NANOS;
 
-/// The round steps between ten seconds and a day, in seconds. Each divides the next larger unit.
+/// The round step sizes between ten seconds and a day, in seconds. Each divides evenly into the
+/// next larger unit of time.
 const CLOCK_STEPS_SECS: [u64; 13] = [
     20, 30, 60, 120, 300, 600, 900, 1_800, 3_600, 7_200, 10_800, 21_600, 43_200,
 ];
 
-/// The smallest round step of at least `least_nanos`: 1, 2 or 5 times a power of ten for short times and for days, and steps such as
-/// 15 minutes or 6 hours between them.
+/// Returns the smallest round step that is at least `least_nanos`. Steps for short times and for
+/// days are 1, 2 or 5 times a power of ten. In between, they are values such as 15 minutes or 6
+/// hours.
 pub fn step(least_nanos: u64) -> u64 {
     if least_nanos <= 10 * SECOND_NANOS {
         return decimal_step(least_nanos);
@@ -33,7 +36,8 @@ fn decimal_step(least: u64) -> u64 {
         .unwrap_or(10 * power)
 }
 
-/// A time to the nanosecond in seconds or milliseconds, with as many decimals as it needs: `12.5 ms`, `90 s`.
+/// Formats a time exactly in seconds or milliseconds, with as many decimals as needed, such as
+/// `12.5 ms` or `90 s`.
 pub fn decimal_label(nanos: u64) -> String {
     let (unit_nanos, decimals, unit) = if nanos < SECOND_NANOS {
         (MILLISECOND_NANOS, 6, "ms")
@@ -45,7 +49,8 @@ pub fn decimal_label(nanos: u64) -> String {
     format!("{number} {unit}")
 }
 
-/// A time to the nanosecond in days, hours and minutes, without the parts that are zero: `5 min`, `1 d 6 h`, `6 h 12.5 ms`.
+/// Formats a time exactly in days, hours and minutes, omitting zero parts, such as `5 min`,
+/// `1 d 6 h` or `6 h 12.5 ms`.
 pub fn clock_label(nanos: u64) -> String {
     Span::from_nanos(nanos).clock_text(|remainder| decimal_label(remainder.as_nanos()))
 }

@@ -1,9 +1,9 @@
-//! A chart: rows of boxes along one axis, such as logs that have diverged.
+//! Charts, which show rows of boxes along one axis, such as logs that have diverged.
 //!
 //! ```text
 //!   Logs  each entry by its epoch; they part after entry 2
 //!                   1    2  ┆ 3    4
-//!   leader         [1]  [1] ┆[1̶]                       a box for each place, or boxes to scale
+//!   leader         [1]  [1] ┆[1̶]                       one box per position, or boxes to scale
 //!     down                  ┆[ ]  follower-1 does not have entry 3 of epoch 1
 //!   follower-1     [1]  [1] ┆[2]  [2]
 //!     leads                 └ from entry 3 on they differ
@@ -16,25 +16,26 @@ use super::LINE;
 use crate::view::{PartKind, PartView, PlacesView, RowView, SectionView, Shown};
 
 const RIGHT: f64 = WIDE - MARGIN;
-/// From the title of a section to its first row: room for the numbers of places, and for the words of marks.
+/// The distance from a section's title to its first row, which leaves room for position numbers and
+/// mark labels.
 const ABOVE_ROWS: f64 = 34.0;
 const MARK_WORDS: f64 = 16.0;
-/// A counted place.
+/// The width of the box for one numbered position.
 const BOX: f64 = 34.0;
 const GAP: f64 = 6.0;
-/// A row with a name, and one that belongs to it.
+/// The height of a named row. `LOW` is the height of an unnamed row attached to a named one.
 const HIGH: f64 = 24.0;
 const LOW: f64 = 12.0;
 const ROW_GAP: f64 = 10.0;
-/// Names take so much room at the most.
+/// The maximum width of the row names.
 const NAMES_MAX: f64 = 240.0;
 
-/// Draws a chart whose title stands at `top`, and returns where it ends.
+/// Draws a chart with its title at `top`, and returns the y coordinate of its bottom.
 pub(super) fn draw(canvas: &mut Canvas, section: &SectionView, top: f64) -> f64 {
     Drawing::new(canvas, section, top).draw()
 }
 
-/// The rows and facts, for those who can't see the picture.
+/// Returns a text alternative to the chart's rows and facts.
 pub(super) fn description(section: &SectionView) -> String {
     let mut words = String::new();
     for row in &section.bars.rows {
@@ -69,7 +70,7 @@ fn class(kind: PartKind) -> &'static str {
         PartKind::Other => "fail",
         PartKind::Busy => "info",
         PartKind::Dead => "down",
-        // What is wrong is struck through besides.
+        // Parts of kind `Wrong` are also struck through.
         PartKind::Mark | PartKind::Wrong => "open",
     }
 }
@@ -77,11 +78,11 @@ fn class(kind: PartKind) -> &'static str {
 struct Drawing<'a> {
     canvas: &'a mut Canvas,
     section: &'a SectionView,
-    /// The title stands here.
+    /// The y coordinate of the title.
     top: f64,
-    /// Boxes begin here.
+    /// The x coordinate at which the boxes begin.
     left: f64,
-    /// The places that there is room for, where they are counted.
+    /// The range of positions that fit, if the axis has numbered positions.
     shown: Option<Shown>,
 }
 
@@ -100,7 +101,7 @@ impl<'a> Drawing<'a> {
         }
     }
 
-    /// Draws the section, and says where it ends.
+    /// Draws the section, and returns the y coordinate of its bottom.
     fn draw(mut self) -> f64 {
         let marks = match self.section.marks.is_empty() {
             true => 0.0,
@@ -115,7 +116,7 @@ impl<'a> Drawing<'a> {
         self.facts(y + ROW_GAP)
     }
 
-    /// Where a place begins; `None` where it is not shown.
+    /// Returns the x coordinate at which a position begins, or `None` if it is not shown.
     fn x(&self, place: u64) -> Option<f64> {
         match self.shown {
             None => Some(self.left + (RIGHT - self.left) * place.min(1000) as f64 / 1000.0),
@@ -125,7 +126,7 @@ impl<'a> Drawing<'a> {
         }
     }
 
-    /// The numbers of places, and a line at each mark.
+    /// Draws the position numbers and a line at each mark.
     fn places(&mut self, first_row: f64, bottom: f64) {
         if let Some(shown) = self.shown {
             for place in shown.first..shown.end {
@@ -157,7 +158,7 @@ impl<'a> Drawing<'a> {
         self.canvas.end_line();
     }
 
-    /// Draws a row, and says how high it is.
+    /// Draws a row and returns its height.
     fn row(&mut self, row: &RowView, top: f64) -> f64 {
         let named = !row.name.is_empty();
         let height = if named { HIGH } else { LOW };
@@ -175,7 +176,7 @@ impl<'a> Drawing<'a> {
             self.canvas.end_line();
             return height;
         }
-        // Behind the last box, or below where there is no room.
+        // The note goes after the last box, or below the row if there is no room.
         let has_room = end + 8.0 + width(&row.note, TEXT_SIZE) <= RIGHT;
         let (x, below) = match has_room {
             true => (end + 8.0, 0.0),
@@ -191,7 +192,8 @@ impl<'a> Drawing<'a> {
         height + below
     }
 
-    /// Draws a box, or one for each of its places, and says where the last ends.
+    /// Draws a part as one box or as one box per position, and returns the x coordinate of its
+    /// right edge.
     fn part(&mut self, row: &RowView, part: &PartView, top: f64, height: f64) -> f64 {
         let area = |x: f64, width: f64| Area {
             x,
@@ -230,7 +232,7 @@ impl<'a> Drawing<'a> {
         });
     }
 
-    /// What boxes stand for, and the facts; says where they end.
+    /// Draws the legend and the facts, and returns the y coordinate of their bottom.
     fn facts(&mut self, top: f64) -> f64 {
         let mut y = top;
         let mut x = self.left;

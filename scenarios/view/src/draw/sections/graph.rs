@@ -1,4 +1,4 @@
-//! A graph as boxes and arrows, from left to right. Current nodes are green.
+//! Graphs, drawn from left to right as boxes and arrows. Current nodes are green.
 
 use super::super::canvas::{Anchor, Area, Canvas, Point, width, wrap};
 use super::super::picture::{MARGIN, TEXT_SIZE, WIDE};
@@ -6,12 +6,12 @@ use crate::view::GraphView;
 
 const LINE: f64 = 16.0;
 const PADDING: f64 = 8.0;
-/// Between two boxes above each other, and between columns.
+/// The vertical gap between two boxes. `ARROWS` is the gap between columns.
 const GAP: f64 = 30.0;
 const ARROWS: f64 = 56.0;
 const LINES_MAX: usize = 4;
 
-/// Draws a graph from `top` down, and returns where it ends.
+/// Draws a graph starting at `top`, and returns the y coordinate of its bottom.
 pub fn draw(canvas: &mut Canvas, graph: &GraphView, top: f64) -> f64 {
     // A node's column is the length of the longest path to it.
     let mut columns: Vec<usize> = Vec::new();
@@ -38,7 +38,7 @@ pub fn draw(canvas: &mut Canvas, graph: &GraphView, top: f64) -> f64 {
         let lines: Vec<(String, &str)> = if node.status.text.is_empty() {
             lines(&node.label, "small").collect()
         } else {
-            // The status refers to nodes by their numbers.
+            // The status text refers to nodes by number, so the label includes the node's number.
             lines(
                 &format!("{}. {}", areas.len() + 1, node.label),
                 "small strong",
@@ -80,14 +80,14 @@ pub fn draw(canvas: &mut Canvas, graph: &GraphView, top: f64) -> f64 {
     bottoms.into_iter().fold(top, f64::max)
 }
 
-/// A value in the lines that have room.
+/// Wraps a value to `width_max`, truncating it if it needs too many lines.
 fn label(text: &str, width_max: f64) -> Vec<String> {
     let mut lines = wrap(text, TEXT_SIZE, width_max);
     if lines.len() > LINES_MAX {
         lines.truncate(LINES_MAX);
         lines[LINES_MAX - 1].push('…');
     }
-    // A long word is cut, too.
+    // A word that is too long for a line is truncated too.
     for line in &mut lines {
         while width(line, TEXT_SIZE) > width_max && line.chars().count() > 2 {
             line.pop();

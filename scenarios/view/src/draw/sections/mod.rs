@@ -1,4 +1,5 @@
-//! Pictures of [sections](ProtocolSection): each kind has a file here, and none knows a section by name.
+//! Pictures of [sections](ProtocolSection). Each kind of section has its own file, and no drawing
+//! code depends on a section's name.
 
 mod chart;
 pub mod graph;
@@ -9,13 +10,13 @@ use super::page::{Picture, heading};
 use super::picture::{MARGIN, TEXT_SIZE, WIDE};
 use crate::view::{ProtocolSection, SectionKind, Tone, View};
 
-/// The first section begins here.
+/// The y coordinate of the first section.
 const TOP: f64 = 86.0;
 const LINE: f64 = 17.0;
 
 const NOTHING: &str = "This protocol has no view of its own.";
 
-/// A picture of the sections of the run that `view` shows.
+/// Draws the sections of the run that `view` shows.
 pub fn picture(view: &View, sections: &[ProtocolSection]) -> Picture {
     let mut canvas = Canvas::default();
     let words = format!("{}, seed {}, at {}", view.scenario, view.seed, view.now);
@@ -34,7 +35,7 @@ pub fn picture(view: &View, sections: &[ProtocolSection]) -> Picture {
     Picture::new(&title, spoken, y, canvas)
 }
 
-/// Draws a section whose title stands at `top`, and returns where it ends.
+/// Draws a section with its title at `top`, and returns the y coordinate of its bottom.
 pub(super) fn draw(canvas: &mut Canvas, section: &ProtocolSection, top: f64) -> f64 {
     let at = |x, y| Point { x, y };
     let left = MARGIN + width(&section.title, TEXT_SIZE) * 1.1 + 10.0;
@@ -61,7 +62,7 @@ pub(super) fn draw(canvas: &mut Canvas, section: &ProtocolSection, top: f64) -> 
     y
 }
 
-/// A section for those who can't see the picture.
+/// Returns a text alternative to the picture of a section.
 pub(super) fn description(section: &ProtocolSection) -> String {
     let mut words = format!(" {}", section.title);
     if !section.summary.is_empty() {
@@ -84,7 +85,7 @@ pub(super) fn description(section: &ProtocolSection) -> String {
     words + "."
 }
 
-/// The class of a text.
+/// Returns the style class for text with the given tone.
 fn class(tone: Tone) -> &'static str {
     match tone {
         Tone::Plain | Tone::Good => "",

@@ -1,14 +1,14 @@
-//! A table, laid out as it is in text.
+//! Tables, which use the same layout as in text output.
 
 use super::super::canvas::{Anchor, Canvas, Point, width};
 use super::super::picture::{MARGIN, TEXT_SIZE, WIDE};
 use super::{LINE, class};
 use crate::view::TableView;
 
-/// The width of one column of text. It leaves room for bold letters.
+/// The width of one character column, which leaves room for bold letters.
 const COLUMN: f64 = 7.6;
 
-/// Draws a table whose heading stands at `top`, and returns where it ends.
+/// Draws a table with its heading at `top`, and returns the y coordinate of its bottom.
 pub(super) fn draw(canvas: &mut Canvas, table: &TableView, top: f64) -> f64 {
     let measure = |text: &str| {
         text.chars()

@@ -1,4 +1,5 @@
-//! Where places are from left to right: in order, with room for each, and to scale as far as that allows.
+//! The horizontal layout of a timeline. Events stay in order and each gets enough room. Within
+//! those constraints, the axis is drawn to scale.
 
 use seedbed_checkers::checkers::Clock;
 use seedbed_checkers::history::Place;
@@ -7,19 +8,19 @@ use seedbed_sim::Instant;
 use super::choose::Shown;
 use super::{Moment, Timeline, time_of};
 
-/// Left of the first place and right of the last.
+/// The margin before the first position and after the last.
 const EDGE: f64 = 26.0;
-/// A stretch in which many operations are left out is so much wider, in even steps.
+/// The extra width, in steps, of a gap in which many operations are omitted.
 const BREAK: f64 = 2.5;
-/// So many are many.
+/// The minimum number of omitted operations that causes a gap to be widened.
 const MANY: u32 = 20;
 
-/// The axis.
+/// The horizontal axis of a timeline.
 #[derive(Debug)]
 pub(super) struct Axis {
     pub(super) left: f64,
     pub(super) right: f64,
-    /// Where each of the shown places is.
+    /// The x coordinate of each shown position.
     xs: Vec<f64>,
     places: Vec<Place>,
 }
@@ -43,13 +44,14 @@ impl Axis {
         }
     }
 
-    /// Where a shown place is.
+    /// Returns the x coordinate of a shown position.
     pub(super) fn x(&self, place: Place) -> f64 {
         let index = self.places.binary_search(&place);
         self.xs[index.expect("a place that is shown")]
     }
 
-    /// Between which x a gap before the place of this index lies; behind the last place, what is right of it.
+    /// Returns the x range of the gap before the position at `index`. Past the last position, the
+    /// gap extends to the right edge.
     pub(super) fn gap(&self, index: usize) -> (f64, f64) {
         let before = index
             .checked_sub(1)
@@ -58,7 +60,7 @@ impl Axis {
         (before, after)
     }
 
-    /// Where a moment is, among the shown places.
+    /// Returns the x coordinate of a moment, relative to the shown positions.
     pub(super) fn x_of(&self, moment: Moment) -> f64 {
         let index = self.places.partition_point(|place| *place < moment.place);
         let (before, after) = self.gap(index);
@@ -69,13 +71,14 @@ impl Axis {
         }
     }
 
-    /// The shown places, and where they are.
+    /// Returns the shown positions with their x coordinates.
     pub(super) fn places(&self) -> impl Iterator<Item = (Place, f64)> + '_ {
         self.places.iter().copied().zip(self.xs.iter().copied())
     }
 }
 
-/// How wide the stretch before each place is, in even steps: one, and up to two more for a long time.
+/// Returns the width, in steps, of the gap before each position. A gap is one step wide, plus up to
+/// two more steps for a long interval.
 fn parts(timeline: &Timeline<'_>, shown: &Shown) -> Vec<f64> {
     let history = timeline.history;
     let times: Vec<Instant> = shown.places.iter().map(|&p| time_of(history, p)).collect();

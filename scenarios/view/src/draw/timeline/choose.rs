@@ -1,4 +1,5 @@
-//! Which operations a timeline shows: the witness, and what happened around the culprit.
+//! The selection of operations for a timeline, which consists of the witness and the operations
+//! around the offending operation.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,54 +12,55 @@ use seedbed_checkers::history::{
 use super::Timeline;
 use crate::draw::canvas::width;
 
-/// More operations than this have no room, unless they are of the witness.
+/// The maximum number of operations to show, unless the witness needs more.
 const OPERATIONS_MAX: usize = 40;
-/// More lanes than this have no room, unless they are of the witness.
+/// The maximum number of lanes to show, unless the witness needs more.
 const LANES_MAX: usize = 14;
-/// So far from the culprit, in events, nobody is its neighbour.
+/// The maximum distance, in events, between the offending operation and a neighbouring operation.
 const REACH: u32 = 4_000;
-/// Of a witness longer than this the last are shown.
+/// The maximum number of witness operations to show. If the witness is longer, only its last
+/// operations are shown.
 const WITNESS_MAX: usize = 60;
 
-/// What is shown.
+/// The operations and lanes that a timeline shows.
 #[derive(Debug)]
 pub(super) struct Shown {
-    /// In order of invocation.
+    /// The bars, in order of invocation.
     pub(super) bars: Vec<Bar>,
-    /// From the top.
+    /// The lanes, from top to bottom.
     pub(super) lanes: Vec<Lane>,
-    /// The places at which the shown operations begin or end, in order.
+    /// The positions at which the shown operations begin or end, in order.
     pub(super) places: Vec<Place>,
-    /// Before each of these places, and behind the last: how many operations began there that are not shown.
+    /// The number of omitted operations that began before each shown position, and after the last.
     pub(super) skipped: Vec<u32>,
     pub(super) processes_left_out: usize,
-    /// Of the keys of the witness.
+    /// The number of omitted operations on the witness's keys.
     pub(super) left_out: usize,
-    /// Of other keys.
+    /// The number of omitted operations on other keys.
     pub(super) of_other_keys: usize,
     pub(super) witness_left_out: usize,
 }
 
-/// A process.
+/// The lane of one process.
 #[derive(Debug)]
 pub(super) struct Lane {
     pub(super) process: ProcessId,
     pub(super) name: String,
 }
 
-/// An operation.
+/// The bar of one operation.
 #[derive(Debug)]
 pub(super) struct Bar {
     pub(super) id: OperationId,
     pub(super) lane: usize,
     pub(super) from: Place,
-    /// Where its answer, or the news that there is none, came.
+    /// The position at which the operation completed, even if its outcome is unknown.
     pub(super) to: Option<Place>,
     pub(super) label: String,
     pub(super) class: &'static str,
-    /// Whether it may take effect later than it ended.
+    /// Whether the operation may take effect after it ended.
     pub(super) fades: bool,
-    /// Its number in the story, from 1.
+    /// The operation's number in the explanation of the violation, starting at 1.
     pub(super) witness: Option<usize>,
 }
 
@@ -96,14 +98,14 @@ impl Shown {
         }
     }
 
-    /// The widest name of a lane.
+    /// Returns the width of the widest lane name.
     pub(super) fn names_width(&self, size: f64) -> f64 {
         let names = self.lanes.iter().map(|lane| width(&lane.name, size));
         names.fold(60.0, f64::max)
     }
 }
 
-/// The operations to show, in order of invocation.
+/// Returns the operations to show, in order of invocation.
 fn pick(history: &History, told: &[OperationId], keys: &BTreeSet<KeyId>) -> Vec<OperationId> {
     let mut chosen: BTreeSet<OperationId> = told.iter().copied().collect();
     let mut lanes: BTreeSet<ProcessId> = told
@@ -124,8 +126,8 @@ fn pick(history: &History, told: &[OperationId], keys: &BTreeSet<KeyId>) -> Vec<
     chosen.into_iter().collect()
 }
 
-/// The operations of some keys (of all, if there are none), those whose events are nearest to the culprit's end first; from
-/// the beginning where nothing fell.
+/// Returns the operations on `keys`, or on all keys if `keys` is empty, sorted by distance from the
+/// culprit's end. Without a culprit, starts at the beginning of the history.
 fn neighbours(
     history: &History,
     culprit: Option<OperationId>,
@@ -142,7 +144,7 @@ fn neighbours(
         })
         .filter(|(_, id)| keys.is_empty() || keys.contains(&history.key_id(*id)))
         .collect();
-    // What began after the culprit's end matters least.
+    // Operations that began after the culprit ended matter least.
     near.sort_by_key(|&(apart, id)| {
         let is_later = culprit.is_some() && history.invoked(id).0 > middle;
         (apart * if is_later { 4 } else { 1 }, id)
@@ -150,7 +152,7 @@ fn neighbours(
     near.into_iter().map(|(_, id)| id)
 }
 
-/// A lane for each process, in the order of their numbers.
+/// Returns one lane per process, in order of process number.
 fn lanes(history: &History, ids: &[OperationId]) -> Vec<Lane> {
     let mut users: BTreeMap<ProcessId, String> = BTreeMap::new();
     for &id in ids {
@@ -168,7 +170,7 @@ fn lanes(history: &History, ids: &[OperationId]) -> Vec<Lane> {
         name: match names[&user] {
             _ if user.is_empty() => format!("process {}", process.0),
             1 => user,
-            // After an operation of unknown outcome a user goes on as another process.
+            // After an operation with an unknown outcome, a user continues as a new process.
             _ => format!("{user} ({})", process.0),
         },
     });
@@ -202,7 +204,7 @@ fn bar(
     }
 }
 
-/// How many operations of some keys began between the places that are shown.
+/// Counts the omitted operations on `keys` that began in each gap between the shown positions.
 fn skipped(
     history: &History,
     ids: &[OperationId],
@@ -221,7 +223,7 @@ fn skipped(
     counts
 }
 
-/// `read → 2`, `x: write 1`.
+/// Returns an operation's label, such as `read → 2` or `x: write 1`.
 fn label(operation: &Operation, is_one_key: bool) -> String {
     let key = match is_one_key || operation.key.is_empty() {
         true => String::new(),
@@ -255,7 +257,7 @@ fn label(operation: &Operation, is_one_key: bool) -> String {
     }
 }
 
-/// A name or value, cut where it is long.
+/// Truncates a name or value if it is long.
 fn short(text: &str) -> String {
     const CHARS_MAX: usize = 16;
     if text.chars().count() <= CHARS_MAX {
@@ -265,7 +267,7 @@ fn short(text: &str) -> String {
     start + "…"
 }
 
-/// The words that the axis shows at a place.
+/// Returns the axis label for a position.
 pub(super) fn tick(timeline: &Timeline<'_>, place: Place) -> String {
     match timeline.clock {
         Clock::Times => super::time_of(timeline.history, place).to_string(),

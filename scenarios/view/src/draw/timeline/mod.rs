@@ -1,32 +1,34 @@
-//! Timelines of histories: who asked what when, and got which answer.
+//! Timelines of histories, which show each operation's process, time and result.
 //!
-//! A space-time diagram shows why something happened; of somebody else's system nobody knows that. What there is, is the
-//! history: each process is a lane, each operation a bar from its invocation to its completion. This is the picture that
-//! Herlihy and Wing drew when they defined linearizability (TOPLAS 12(3), 1990, figure 1), and the one to look at when a
-//! judge says that a history breaks a promise.
+//! A space-time diagram shows why something happened, but that is unknown for an external system,
+//! where only the history is available. In a timeline, each process is a lane and each operation is
+//! a bar from its invocation to its completion. Herlihy and Wing used this picture to define
+//! linearizability (TOPLAS 12(3), 1990, figure 1). It is the picture to consult when a checker
+//! reports that a history violates a guarantee.
 //!
 //! ```text
-//!               line 3      line 5   ≈    line 40     line 44       ≈: so much is left out here
-//!   process 0   ①[ write 1 ]         ┊                              numbers: the witness, told below
+//!               line 3      line 5   ≈    line 40     line 44       ≈: operations are omitted here
+//!   process 0   ①[ write 1 ]         ┊                              numbers: the witness, explained below
 //!   process 1            ②[ write 2 ]┊                              the last number is the culprit: a line marks where
-//!   process 2                        ┊   ③[ read → 1 ]│             it became impossible
-//!   process 3                        ┊ [ write 3 ░░░░░░░░░░░░       fades out: nobody knows when it took effect, or whether
+//!   process 2                        ┊   ③[ read → 1 ]│             the history became impossible
+//!   process 3                        ┊ [ write 3 ░░░░░░░░░░░░       fades out: unknown when, or whether, it took effect
 //! ```
 //!
-//! # What is shown
+//! # Contents
 //!
-//! Of a history of 100,000 operations a picture of everything shows nothing. Shown are the operations of the witness, and
-//! their neighbours: of the keys that the witness is about, those nearest to its culprit first, as many as there is
-//! room for ([`choose`]). Where operations are left out between others, the picture says so, and how many they are. Without
-//! a witness the beginning of the history is shown.
+//! A picture of all 100,000 operations in a history would be unreadable. A timeline shows the
+//! witness's operations and as many other operations on the same keys as fit, starting with those
+//! nearest to the culprit ([`choose`]). The picture marks where operations are omitted, and how
+//! many. Without a witness, it shows the beginning of the history.
 //!
 //! # Time
 //!
-//! Order is what judges go by, and what one has to see. So the axis keeps the order of all beginnings and ends, gives
-//! each its room, and is to scale only as far as that allows ([`axis`]): a pause of an hour is a little wider than one of a
-//! second. Files without times are drawn by their lines.
+//! Checkers work with the order of events, so that is what a reader needs to see. The axis
+//! preserves the order of all starts and ends, and gives each event enough room. It is drawn to
+//! scale only as far as those constraints allow ([`axis`]). A pause of an hour is only slightly
+//! wider than a pause of a second. Files without times are drawn by line number.
 //!
-//! The colours, signs and promises are those of [space-time diagrams](super).
+//! The colours, symbols and conventions are the same as in [space-time diagrams](super).
 
 mod axis;
 mod choose;
@@ -40,53 +42,53 @@ use seedbed_sim::Instant;
 
 use super::{Picture, Theme};
 
-/// What a timeline is of.
+/// The input for drawing a timeline.
 #[derive(Clone, Copy, Debug)]
 pub struct Timeline<'a> {
-    /// The history.
+    /// The history to draw.
     pub history: &'a History,
-    /// What it is called: a file, or a scenario and its seed.
+    /// The title, which is a file name or a scenario and its seed.
     pub title: &'a str,
-    /// The guarantee that fell, by its name, and what proves it.
+    /// The name of the violated guarantee and its witness, if there is one.
     pub fallen: Option<(&'a str, &'a Witness)>,
-    /// What the axis shows.
+    /// The kind of time that the axis shows.
     pub clock: Clock<'a>,
-    /// What was done to the system meanwhile.
+    /// The faults that occurred during the history.
     pub faults: &'a [FaultMark],
 }
 
-/// A moment of a history: the place that its next event takes, and the time.
+/// A moment in a history, given as a position and a time.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub struct Moment {
-    /// The place.
+    /// The position of the next event.
     pub place: Place,
-    /// The time; zero where there is none.
+    /// The time, or zero if the history has no times.
     pub at: Instant,
 }
 
-/// Something that was done to the system, or that befell it.
+/// A fault that was injected into the system or occurred in it.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct FaultMark {
-    /// What, in a few words.
+    /// A short description of the fault.
     pub what: String,
-    /// From when.
+    /// The start of the fault.
     pub from: Moment,
-    /// Until when; `None` to the end of the history.
+    /// The end of the fault, or `None` if it lasts to the end of the history.
     pub to: Option<Moment>,
 }
 
-/// The timeline of a history, as an SVG document.
+/// Renders the timeline of a history as an SVG document.
 pub fn svg(timeline: &Timeline<'_>, theme: Theme) -> String {
     picture(timeline).svg(theme)
 }
 
-/// The timeline of a history, as a [`Picture`].
+/// Draws the timeline of a history as a [`Picture`].
 pub fn picture(timeline: &Timeline<'_>) -> Picture {
     let shown = choose::Shown::new(timeline);
     picture::draw(timeline, &shown)
 }
 
-/// The place of the first event at an instant or later.
+/// Returns the position of the first event at or after `at`.
 pub fn first_at(history: &History, at: Instant) -> Place {
     let (mut below, mut above) = (0, history.len() as u32);
     while below < above {
@@ -99,7 +101,7 @@ pub fn first_at(history: &History, at: Instant) -> Place {
     Place(below)
 }
 
-/// When the event at a place happened.
+/// Returns the time of the event at `place`.
 fn time_of(history: &History, place: Place) -> Instant {
     use seedbed_checkers::history::HistoryEvent::{Complete, Invoke};
     match history.event(place) {

@@ -1,4 +1,4 @@
-//! From operations to bars, and what is written around them.
+//! The code that draws a timeline's bars and the text around them.
 
 use seedbed_checkers::checkers::Clock;
 use seedbed_checkers::history::Place;
@@ -11,20 +11,20 @@ use crate::draw::caption::{Pen, Sign, count};
 use crate::draw::page::Picture;
 use crate::draw::picture::{MARGIN, TEXT_SIZE, WIDE, badge};
 
-/// From the top to the axis.
+/// The distance from the top of the picture to the axis.
 const AXIS: f64 = 92.0;
-/// Between two lanes.
+/// The distance between two lanes.
 const PITCH: f64 = 40.0;
-/// Of a bar, above and below its lane's line.
+/// Half the height of a bar, which is centred on its lane's line.
 const HALF: f64 = 9.0;
-/// In so many places the picture says that operations are left out.
+/// The maximum number of marks for omitted operations.
 const BREAKS_MAX: usize = 8;
-/// More faults than this get no name in the picture.
+/// The maximum number of faults that are labelled in the picture.
 const FAULTS_NAMED_MAX: usize = 6;
-/// As many are listed below it.
+/// The maximum number of faults that are listed below the picture.
 const FAULTS_LISTED_MAX: usize = 12;
 
-/// The picture of a timeline.
+/// Draws a timeline.
 pub(super) fn draw(timeline: &Timeline<'_>, shown: &Shown) -> Picture {
     let left = MARGIN + shown.names_width(TEXT_SIZE) + 16.0;
     let mut drawing = Drawing {
@@ -56,7 +56,7 @@ pub(super) fn draw(timeline: &Timeline<'_>, shown: &Shown) -> Picture {
     Picture::new(&title, description(timeline, shown), height, canvas).of_timeline()
 }
 
-/// What a person hears who can't see the picture.
+/// Returns a text alternative to the picture, for screen readers.
 fn description(timeline: &Timeline<'_>, shown: &Shown) -> String {
     let mut words = format!(
         "Timeline of {}: {}.",
@@ -76,7 +76,7 @@ fn description(timeline: &Timeline<'_>, shown: &Shown) -> String {
     words
 }
 
-/// `12 of 100000 operations, of 3 of 100 processes`.
+/// Describes how much is shown, for example `12 of 100000 operations, 3 of 100 processes`.
 fn extent(timeline: &Timeline<'_>, shown: &Shown) -> String {
     let of = |shown: usize, left_out: usize, one: &str, many: &str| match left_out {
         0 => count(shown, one, many),
@@ -96,7 +96,7 @@ fn extent(timeline: &Timeline<'_>, shown: &Shown) -> String {
     )
 }
 
-/// A fault, and from when to when it held.
+/// Describes a fault and the interval during which it was active.
 fn spell(timeline: &Timeline<'_>, fault: &FaultMark) -> String {
     let name = |moment: super::Moment| timeline.clock.name(moment.at, moment.place);
     match fault.to {
@@ -141,14 +141,14 @@ impl Drawing<'_> {
         self.canvas.end_line();
     }
 
-    /// Bands over all lanes, while a fault held.
+    /// Draws a band across all lanes for each fault's duration.
     fn faults(&mut self) {
         let (top, bottom) = (AXIS + 4.0, self.bottom());
         let mut named = 0;
         for fault in self.timeline.faults {
             let left = self.axis.x_of(fault.from);
             let right = fault.to.map_or(self.axis.right, |to| self.axis.x_of(to));
-            // What was over before all that is shown, or came after it.
+            // Skip faults that lie entirely before or after the shown range.
             if right <= self.axis.left || left >= self.axis.right {
                 continue;
             }
@@ -237,7 +237,7 @@ impl Drawing<'_> {
         self.canvas.end_line();
     }
 
-    /// Where the most operations are left out.
+    /// Marks the gaps in which the most operations are omitted.
     fn breaks(&mut self) {
         let skipped = self.shown.skipped.iter().copied().enumerate();
         let mut gaps: Vec<(usize, u32)> = skipped.filter(|&(_, count)| count > 0).collect();
@@ -249,7 +249,8 @@ impl Drawing<'_> {
             let x = (before + after) / 2.0;
             let number = format!("+{skipped}");
             let half = width(&number, 11.0) / 2.0 + 3.0;
-            // What has no room for its number is only counted below.
+            // If a gap has no room for its count of omitted operations, that count appears only in
+            // the caption.
             if taken
                 .iter()
                 .any(|&(from, to)| x - half < to && from < x + half)
@@ -284,7 +285,7 @@ impl Drawing<'_> {
     }
 
     fn bars(&mut self) {
-        // Those of the witness come last, on top.
+        // The witness's bars are drawn last, so that they are on top.
         let (plain, proof): (Vec<&Bar>, Vec<&Bar>) = self
             .shown
             .bars
@@ -299,7 +300,7 @@ impl Drawing<'_> {
         let area = self.area(bar);
         let tail_from = match bar.to {
             Some(_) => area.x + area.width,
-            // Its end is not known: all of it fades.
+            // The operation has no known end, so the whole bar fades.
             None => area.x,
         };
         let tail = Area {
@@ -342,7 +343,7 @@ impl Drawing<'_> {
         }
     }
 
-    /// `process 3: read → 2, line 12 to line 14`.
+    /// Describes a bar, for example `process 3: read → 2, line 12 to line 14`.
     fn words(&self, bar: &Bar) -> String {
         let name = |place| tick(self.timeline, place);
         let until = match bar.to {
@@ -353,7 +354,7 @@ impl Drawing<'_> {
         format!("{lane}: {}, {until}", bar.label)
     }
 
-    /// A line where it became impossible.
+    /// Draws a line at the point where the history became impossible.
     fn culprit(&mut self) {
         let Some((guarantee, witness)) = self.timeline.fallen else {
             return;
@@ -382,11 +383,12 @@ impl Drawing<'_> {
         self.canvas.end_line();
     }
 
-    /// What was asked and answered, in the bar or above it, those of the witness first.
+    /// Draws each operation's request and result inside or above its bar, starting with the
+    /// witness.
     fn labels(&mut self) {
         let mut bars: Vec<&Bar> = self.shown.bars.iter().collect();
         bars.sort_by_key(|bar| (bar.witness.is_none(), bar.from));
-        // Nothing is written over another bar.
+        // A label must not overlap another bar.
         let areas: Vec<Area> = bars.iter().map(|bar| self.area(bar)).collect();
         for (bar, area) in bars.iter().zip(&areas) {
             let bold = if bar.witness.is_some() { 1.1 } else { 1.0 };
@@ -437,7 +439,8 @@ impl Drawing<'_> {
     }
 }
 
-/// Below the lanes: the story, the faults, the signs, and what is left out.
+/// Draws the caption below the lanes, with the explanation of the violation, the faults, the legend
+/// and a note on omissions.
 fn caption(pen: &mut Pen<'_>, timeline: &Timeline<'_>, shown: &Shown, labels_left_out: usize) {
     if let Some((guarantee, witness)) = timeline.fallen {
         let heading = format!("{guarantee} is violated: {}", witness.summary);
@@ -482,7 +485,7 @@ fn signs(timeline: &Timeline<'_>, shown: &Shown) -> Vec<(Sign, &'static str)> {
     present.map(|(_, sign, words)| (sign, words)).collect()
 }
 
-/// What the picture does not show, a line each.
+/// Returns one line for each kind of thing that the picture omits.
 fn left_out(timeline: &Timeline<'_>, shown: &Shown, labels: usize) -> Vec<String> {
     let mut missing = Vec::new();
     if shown.left_out > 0 {
@@ -530,7 +533,7 @@ fn left_out(timeline: &Timeline<'_>, shown: &Shown, labels: usize) -> Vec<String
     lines
 }
 
-/// A text, cut where it is long.
+/// Truncates a text to at most `chars_max` characters.
 fn cut(text: &str, chars_max: usize) -> String {
     if text.chars().count() <= chars_max {
         return text.to_owned();

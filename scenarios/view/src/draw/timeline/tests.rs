@@ -1,4 +1,4 @@
-//! Timelines are read as XML.
+//! Tests of timelines. The tests parse the rendered timelines as XML.
 
 use seedbed_checkers::history::sketch::{Sketch, write};
 use seedbed_checkers::history::{Function, OperationId};
@@ -53,7 +53,7 @@ fn texts(svg: &str) -> String {
     texts.collect::<Vec<_>>().join("\n")
 }
 
-/// What must be true of every timeline; returns how many bars it has.
+/// Checks the invariants that every timeline must satisfy, and returns the number of bars.
 fn check(svg: &str) -> usize {
     let document = Document::parse(svg).expect("XML");
     let view: Vec<f64> = document
@@ -98,10 +98,11 @@ fn check(svg: &str) -> usize {
     bars.len()
 }
 
-/// A bar is so high, and some room is between lanes.
+/// The minimum distance between lanes, which is the height of a bar plus a gap.
 const PITCH_LEAST: f64 = 24.0;
 
-/// A busy history: so many operations by some processes at once; each write is read by the next process.
+/// Returns a busy history of `operations` operations by `processes` concurrent processes. Each
+/// write is read by the next process.
 fn busy(operations: u32, processes: u32) -> Sketch {
     let mut sketch = Sketch::new();
     let mut open: Vec<(OperationId, String)> = Vec::new();
@@ -144,12 +145,12 @@ fn a_small_history_is_shown_as_a_whole() {
     assert_eq!(check(&svg), s.history.operation_count());
     let document = Document::parse(&svg).expect("XML");
     assert_eq!(of_class(&document, "culprit").len(), 1);
-    // In the picture and in the story.
+    // Each badge appears in both the picture and the explanation.
     assert_eq!(
         of_class(&document, "badge").len(),
         2 * witness.operations.len()
     );
-    // The lost one and the open one may still take effect.
+    // The lost operation and the open operation may still take effect.
     assert_eq!(of_class(&document, "tail").len(), 2);
     let texts = texts(&svg);
     for words in [
@@ -184,7 +185,7 @@ fn the_culprit_stands_where_it_ends() {
         .map(|node| number(node, "x") + number(node, "width"))
         .collect();
     assert!(ends.iter().any(|end| (end - x).abs() < 0.2), "{x} {ends:?}");
-    // It comes last of the witness.
+    // The culprit ends last among the witness's operations.
     assert!(
         ends.iter().all(|end| *end <= x + 0.2 || *end > 1_000.0),
         "{x} {ends:?}"
@@ -206,7 +207,7 @@ fn a_huge_history_shows_the_neighbourhood_of_its_culprit() {
     assert!(texts.contains(&words), "{texts}");
     assert!(texts.contains("farther from the culprit"), "{texts}");
     let document = Document::parse(&svg).expect("XML");
-    // Between the three there is a gap each, with its number.
+    // The gaps between the three operations are each marked with a number.
     assert!((3..=8).contains(&of_class(&document, "break").len()));
     assert_eq!(of_class(&document, "proof").len(), 1 + ids.len());
     assert_eq!(svg, super::svg(&timeline, Theme::Auto));
