@@ -1,18 +1,19 @@
-//! Changes that are written at once: many, so that it is quick, and not too many, since no engine takes a batch of any length.
+//! Batches of changes that are written together. They are large enough to be fast, but bounded
+//! because engines limit the size of a batch.
 
 use bytes::Bytes;
 use seedbed_storage::{Change, EngineError};
 
 use super::Store;
 
-/// Changes of a batch at most.
+/// The maximum number of changes in a batch.
 pub(super) const ROWS: usize = 1000;
-/// A batch ends once its keys and values have so many bytes.
+/// The total size of keys and values, in bytes, at which a batch is full.
 const BYTES: usize = 1 << 20;
-/// Bytes of background work after each batch.
+/// The budget in bytes for background work after each batch.
 pub(super) const MAINTAIN_BYTES: u64 = 1 << 20;
 
-/// See the [module](self).
+/// A batch of pending changes. See the [module](self) documentation.
 #[derive(Default)]
 pub(super) struct Batch {
     changes: Vec<Change>,
@@ -38,7 +39,7 @@ impl Batch {
         self.changes.len() >= ROWS || self.bytes >= BYTES
     }
 
-    /// Writes it, and begins the next one.
+    /// Writes the batch and starts a new one.
     pub(super) fn write(&mut self, store: &mut Store<'_>) -> Result<(), EngineError> {
         if !self.changes.is_empty() {
             store.engine.write(store.disk, &self.changes)?;
@@ -48,7 +49,7 @@ impl Batch {
         Ok(())
     }
 
-    /// Does a slice of the background work that is due.
+    /// Runs a slice of the pending background work. Returns whether the engine is now idle.
     pub(super) fn maintain(store: &mut Store<'_>) -> Result<bool, EngineError> {
         Ok(store.engine.maintain(store.disk, MAINTAIN_BYTES)?.is_idle)
     }

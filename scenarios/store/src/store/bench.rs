@@ -1,10 +1,12 @@
-//! A store under a workload, measured: how many operations a second, how long each took, and what the disk had to do.
+//! Benchmarks of a store under a workload, which measure throughput, latency and disk traffic.
 //!
-//! Time is the caller's: this crate has no clock, so it is lent one that counts nanoseconds. Every answer is checked against
-//! what the [generator](crate::workload) knows to be there; a store that answers fast and wrong is no store.
+//! This crate has no clock, so the caller provides one that counts nanoseconds. Every result is
+//! checked against the contents that the [generator](crate::workload) expects, because a fast but
+//! wrong result is worthless.
 //!
-//! Background work is done in the same loop, a slice for each mebibyte that was written, as a caller without threads does it;
-//! the operation that comes after pays for it, and one sees it in the slowest ones.
+//! Background work runs in the same loop as the operations, as it would for a single-threaded
+//! caller. One slice runs for each mebibyte written. Its cost is charged to the next operation, and
+//! shows up in the tail latencies.
 
 use std::fmt::Write as _;
 
@@ -18,24 +20,24 @@ use super::batch::{MAINTAIN_BYTES, ROWS};
 use super::{SCHEMA, Store, StoreError};
 use crate::workload::{Begins, Generator, Operation, Sizes, Workload};
 
-/// How a store is measured.
+/// The options for a benchmark.
 #[derive(Clone, Copy, Debug)]
 pub struct BenchOptions {
-    /// Keys, and bytes of their values.
+    /// The number of keys and the size of their values.
     pub sizes: Sizes,
-    /// Operations, unless time is up before.
+    /// The number of operations to run, unless the time limit is reached first.
     pub operations: u64,
-    /// The longest time for the operations, in nanoseconds.
+    /// The time limit for the operations, in nanoseconds.
     pub nanos_max: u64,
-    /// Writes that are given to the engine as one batch, at least 1.
+    /// The number of writes that are passed to the engine in one batch, which must be at least 1.
     pub batch: usize,
-    /// A sync after so many writes; there is always one at the end.
+    /// The number of writes between syncs. There is always a sync at the end.
     pub sync_every: u64,
-    /// What keys and values grow from.
+    /// The seed from which keys and values are generated.
     pub seed: u64,
 }
 
-/// What was measured.
+/// The results of a benchmark.
 #[derive(Clone, Debug)]
 pub struct Measured {
     workload: &'static str,
@@ -48,14 +50,14 @@ pub struct Measured {
     after: EngineStats,
 }
 
-/// The slowest operation that is told apart, in nanoseconds: ten minutes.
+/// The highest latency that the histogram distinguishes, which is ten minutes in nanoseconds.
 const SLOWEST_NANOS: u64 = 600_000_000_000;
 
 impl Store<'_> {
-    /// Runs a workload on a store that is empty. `now` is a clock that counts nanoseconds.
+    /// Runs a workload on an empty store. `now` is a clock that counts nanoseconds.
     ///
     /// # Errors
-    /// What the engine says, and [`StoreError::WrongAnswer`].
+    /// Returns any engine error, or [`StoreError::WrongAnswer`] if a result is wrong.
     pub fn bench(
         &mut self,
         workload: &Workload,
@@ -103,7 +105,8 @@ impl Store<'_> {
         })
     }
 
-    /// Puts a row for each key, and does all background work that is due then, so that no workload pays for it.
+    /// Writes a row for each key, then completes all background work so that its cost is not
+    /// charged to the workload.
     fn fill(&mut self, generator: &mut Generator, keys: u64) -> Result<(), StoreError> {
         let mut batch = Vec::new();
         for number in 0..keys {
@@ -129,9 +132,9 @@ struct Bench<'a, 'b> {
     store: &'a mut Store<'b>,
     options: &'a BenchOptions,
     batch: Vec<Change>,
-    /// Writes since the last sync.
+    /// The number of writes since the last sync.
     unsynced: u64,
-    /// Bytes written since the last slice of background work.
+    /// The number of bytes written since the last slice of background work.
     unmaintained: u64,
     rows: Vec<Row>,
 }
@@ -196,7 +199,7 @@ impl Bench<'_, '_> {
         Ok(())
     }
 
-    /// Writes what is gathered.
+    /// Writes the pending batch.
     fn write(&mut self) -> Result<(), StoreError> {
         if self.batch.is_empty() {
             return Ok(());
@@ -211,7 +214,8 @@ impl Bench<'_, '_> {
             self.unsynced = 0;
         }
         if self.unmaintained >= MAINTAIN_BYTES {
-            // What users write is rewritten some times.
+            // The budget is larger than the data written, because user data is rewritten several
+            // times.
             engine.maintain(&mut **disk, 8 * MAINTAIN_BYTES)?;
             self.unmaintained = 0;
         }
@@ -236,7 +240,7 @@ impl Measured {
         self.latencies.value_at_quantile(quantile) as f64 / 1e3
     }
 
-    /// Amplification while it ran, of writes and of reads.
+    /// Returns the write amplification and the read amplification during the benchmark.
     fn amplification(&self) -> (Option<f64>, Option<f64>) {
         let ratio = |of: fn(&EngineStats) -> u64, to: fn(&EngineStats) -> u64| {
             let (bytes, user) = (
@@ -251,7 +255,7 @@ impl Measured {
         )
     }
 
-    /// For programs.
+    /// Returns the results as JSON.
     pub fn to_json(&self) -> Value {
         let (written, read) = self.amplification();
         json!({
@@ -276,7 +280,7 @@ impl Measured {
         })
     }
 
-    /// The head of the table whose lines are [`Measured::to_line`].
+    /// Returns the header of the table whose rows come from [`Measured::to_line`].
     pub fn head() -> String {
         format!(
             "{:18}{:>10}{:>12}{:>10}{:>10}{:>10}{:>12}{:>8}{:>8}{:>12}\n",
@@ -293,12 +297,12 @@ impl Measured {
         )
     }
 
-    /// For people, as a line of a table.
+    /// Formats the results as one row of a human-readable table.
     pub fn to_line(&self) -> String {
         let (written, read) = self.amplification();
         let times = |it: Option<f64>| it.map_or("-".to_owned(), |it| format!("{it:.1}"));
         let mut line = format!("{:18}{:>10}", self.workload, self.operations);
-        // Writing to a string can't fail.
+        // Writing to a string cannot fail.
         let _ = write!(line, "{:>12.0}", self.per_second());
         for quantile in [0.5, 0.99, 0.999, 1.0] {
             let width = if quantile == 1.0 { 12 } else { 10 };
@@ -335,7 +339,7 @@ mod tests {
         seed: 1,
     };
 
-    /// A microsecond passes at each look at the clock.
+    /// Returns a clock that advances by one microsecond each time it is read.
     fn clock() -> impl FnMut() -> u64 {
         let mut nanos = 0;
         move || {
@@ -390,7 +394,7 @@ mod tests {
         );
     }
 
-    /// Rows that are gone are noticed.
+    /// Checks that a benchmark detects missing rows.
     #[test]
     fn a_wrong_answer_ends_a_bench() {
         let mut disk = SimDisk::new(DiskConfig::instant());

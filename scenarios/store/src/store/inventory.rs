@@ -1,8 +1,9 @@
-//! Which files belong together.
+//! The inventory, which lists the files that belong to a store.
 //!
-//! An engine knows most of its files by name, and not always the newest: a log that was begun a moment ago is named by nothing else. If
-//! that one is gone, what is left looks like the store as it was before. So a store that is closed leaves a list of its files, `FILES`, and
-//! opening it looks whether they are there:
+//! An engine records the names of most of its files, but not always the newest, because nothing
+//! refers to a log that has just been started. If that log is lost, the remaining files look like
+//! an earlier state of the store. Closing a store therefore writes a list of its files, `FILES`,
+//! and opening it checks that they all exist:
 //!
 //! ```text
 //!   seedbed store files
@@ -11,8 +12,9 @@
 //!   checksum 8f1a77c02be41d90
 //! ```
 //!
-//! The list is taken away as soon as the store is open, so that one that was killed has none, and what recovery finds counts. It is never
-//! synced: one that a loss of power has torn fails its checksum, and says nothing.
+//! The list is removed as soon as the store is opened, so a store whose process was killed has no
+//! list and relies on recovery alone. The list is never synced. If a power loss tears it, it fails
+//! its checksum and is ignored.
 
 use std::fmt::Write as _;
 
@@ -25,15 +27,16 @@ use super::marker::owner;
 const NAME: &str = "FILES";
 const HEAD: &str = "seedbed store files\n";
 const CHECKSUM: &str = "checksum ";
-/// A longer list is none.
+/// The maximum size of a valid list, in bytes.
 const BYTES_MAX: u64 = 64 << 20;
 
-/// Whether a store needs the file: one of its engine's that is not in the making. Anything else may come and go.
+/// Returns whether a store needs the file. This is true for all engine files except temporary ones,
+/// and false for unrelated files.
 fn counts(name: &str) -> bool {
     owner([name]).is_some() && !name.ends_with(".new")
 }
 
-/// Looks whether the files are there that the store had when it was closed.
+/// Checks that all files that the store had when it was closed still exist.
 pub(super) fn check(disk: &mut dyn Disk, names: &[String]) -> Result<(), StoreError> {
     let file = match disk.open(NAME, OpenMode::Existing) {
         Ok(file) => file,
@@ -51,7 +54,7 @@ pub(super) fn check(disk: &mut dyn Disk, names: &[String]) -> Result<(), StoreEr
     }
 }
 
-/// The names in a list that is whole.
+/// Returns the names in a list, or `None` if the list is damaged.
 fn listed(bytes: &[u8]) -> Option<std::str::Lines<'_>> {
     let text = std::str::from_utf8(bytes).ok()?;
     let (files, checksum) = text.strip_suffix('\n')?.rsplit_once('\n')?;
@@ -61,7 +64,8 @@ fn listed(bytes: &[u8]) -> Option<std::str::Lines<'_>> {
     (checksum == xxh3_64(files.as_bytes())).then(|| names.lines())
 }
 
-/// The store is open: its files may change. Returns whether there was a list.
+/// Removes the list when the store is opened, because the set of files may now change. Returns
+/// whether there was a list.
 pub(super) fn forget(disk: &mut dyn Disk) -> Result<bool, StoreError> {
     let was_there = remove(disk)?;
     if was_there {
@@ -79,7 +83,7 @@ fn remove(disk: &mut dyn Disk) -> Result<bool, StoreError> {
     }
 }
 
-/// The store is closed: this is what it has.
+/// Writes the list of files when the store is closed.
 pub(super) fn write(disk: &mut dyn Disk) -> Result<(), StoreError> {
     let mut list = HEAD.to_owned();
     for name in disk.list()?.iter().filter(|name| counts(name)) {
@@ -87,14 +91,14 @@ pub(super) fn write(disk: &mut dyn Disk) -> Result<(), StoreError> {
         list.push('\n');
     }
     let checksum = xxh3_64(list.as_bytes());
-    // Writing to a string can't fail.
+    // Writing to a string cannot fail.
     let _ = writeln!(list, "{CHECKSUM}{checksum:016x}");
     remove(disk)?;
     let file = disk.open(NAME, OpenMode::CreateNew)?;
     let written = disk.append(file, list.as_bytes());
     disk.close(file)?;
     match written {
-        // A disk without room takes no list, and nothing else is wrong.
+        // It is not an error if the disk is too full to hold the list.
         Err(DiskError::Full(_)) => Ok(disk.remove(NAME)?),
         written => Ok(written.map(|_| ())?),
     }

@@ -1,4 +1,4 @@
-//! The file that says whose directory it is.
+//! The marker file, which records the engine that owns a directory.
 
 use seedbed_sim::{Disk, DiskError, OpenMode};
 use seedbed_storage::EngineKind;
@@ -8,10 +8,11 @@ use super::StoreError;
 const NAME: &str = "STORE";
 const NAME_IN_THE_MAKING: &str = "STORE.new";
 const HEAD: &str = "seedbed store, format 1, engine ";
-/// What is read of it at most, in bytes.
+/// The maximum number of bytes that are read from the marker file.
 const READ_BYTES_MAX: usize = 200;
 
-/// Whether a directory with these names in it has a store. `false`: it is empty, or the making of one was cut short.
+/// Returns whether a directory with these file names contains a store. Returns `false` if it is
+/// empty or the store's creation was interrupted.
 pub(super) fn find<'a>(names: impl IntoIterator<Item = &'a str>) -> Result<bool, StoreError> {
     let (mut foreign, mut engine) = (None, None);
     for name in names {
@@ -31,7 +32,7 @@ pub(super) fn find<'a>(names: impl IntoIterator<Item = &'a str>) -> Result<bool,
     }
 }
 
-/// The engine whose files have these names.
+/// Identifies the engine from the names of its files.
 pub(super) fn owner<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<EngineKind> {
     names.into_iter().find_map(|name| match name {
         "engine.log" => Some(EngineKind::Log),
@@ -45,7 +46,7 @@ pub(super) fn owner<'a>(names: impl IntoIterator<Item = &'a str>) -> Option<Engi
     })
 }
 
-/// The engine whose store it is; `None`: there is none.
+/// Reads the engine from the marker file. Returns `None` if there is no marker file.
 pub(super) fn read(disk: &mut dyn Disk) -> Result<Option<EngineKind>, StoreError> {
     let file = match disk.open(NAME, OpenMode::Existing) {
         Ok(file) => file,
@@ -67,7 +68,8 @@ pub(super) fn read(disk: &mut dyn Disk) -> Result<Option<EngineKind>, StoreError
     })
 }
 
-/// Whether this is whole, and another version of the program has written it: nobody else may make such a store anew.
+/// Returns whether `found` is an intact marker written by another version of the program. Such a
+/// marker must not be recreated.
 pub(super) fn is_of_another_version(found: &str) -> bool {
     let rest = found.strip_prefix("seedbed store, format ");
     let parts = rest.and_then(|rest| rest.split_once(", engine "));
@@ -77,7 +79,8 @@ pub(super) fn is_of_another_version(found: &str) -> bool {
     })
 }
 
-/// Says that the directory is this engine's. It is durable when this returns, and before anything else is written.
+/// Writes the marker file for `kind`. The marker is durable on return, before anything else is
+/// written.
 pub(super) fn write(disk: &mut dyn Disk, kind: EngineKind) -> Result<(), StoreError> {
     match disk.remove(NAME_IN_THE_MAKING) {
         Ok(()) | Err(DiskError::NotFound(_)) => {}

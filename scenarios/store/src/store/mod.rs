@@ -1,7 +1,9 @@
-//! A store by itself: one engine on one directory, as the command `seedbed store` uses it.
+//! A standalone store, which is one engine in one directory, as used by the `seedbed store`
+//! command.
 //!
-//! The same engines, on the same bytes, that replicas run on. A directory says whose it is in a file of its own
-//! (`marker`), so that it is never opened by another engine, nor taken from another program.
+//! A store uses the same engines and file formats as replicas do. A marker file (`marker`) records
+//! which engine owns the directory, so that it is never opened by a different engine and another
+//! program's directory is never taken over.
 //!
 //! ```text
 //!   STORE                       seedbed store, format 1, engine hash
@@ -9,8 +11,9 @@
 //!   hash-00000001-00000001.seg  the engine's own files
 //! ```
 //!
-//! Nothing here touches a real file: whoever has a disk, real or simulated, lends it. Background work is done where much
-//! is written ([`Store::load`]) and where it is asked for ([`Store::compact`]); a single write leaves it to the next load.
+//! This module never accesses real files directly. The caller provides a real or simulated disk.
+//! Background work runs during bulk writes ([`Store::load`]) and on request ([`Store::compact`]).
+//! Single writes defer background work until the next load.
 
 mod batch;
 pub mod bench;
@@ -44,21 +47,23 @@ pub use salvage::Salvaged;
 pub use seedbed_storage::{Durability, Loss};
 pub use show::SCHEMA;
 
-/// A load compacts a copy-on-write tree whose file is larger than this share of its rows, unless the file is small anyway.
+/// The file size above which a load compacts a copy-on-write tree, as a percentage of the live
+/// data. Small files are exempt.
 const BLOATED_PERCENT: u64 = 275;
 const BLOATED_BYTES_MIN: u64 = 1 << 20;
 
-/// Rows that a scan reads at first.
+/// The number of rows in the first page of a scan.
 const SCAN_ROWS_MIN: usize = 1000;
-/// Rows that it reads at once at most.
+/// The maximum number of rows in one page of a scan.
 const SCAN_ROWS_MAX: usize = 1 << 19;
-/// A page of a scan grows as long as the one before had less than half as many bytes, and shrinks when it had more.
+/// The target size of a scan page, in bytes. The next page is larger if the previous one was less
+/// than half this size, and smaller if the previous one reached this size.
 const SCAN_BYTES: usize = 64 << 20;
 
-/// Why a store can't be opened or used.
+/// The reason why a store cannot be opened or used.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum StoreError {
-    /// There is no engine of this name whose content is on the disk.
+    /// There is no disk-based engine with this name.
     #[error(
         "there is no persistent engine {}; expected one of {}{}",
         quoted(name),
@@ -66,64 +71,64 @@ pub enum StoreError {
         near_miss(name)
     )]
     NoSuchEngine {
-        /// The name.
+        /// The requested engine name.
         name: String,
     },
-    /// The directory has no store, and this command makes none.
+    /// The directory contains no store, and this command does not create one.
     #[error("there is no store in this directory; `put` or `load` with --engine creates one")]
     NoStore,
-    /// The engine of a new store must be named.
+    /// No engine was specified for a new store.
     #[error("a new store needs --engine, one of {}", alternatives(engines()))]
     NoEngine,
-    /// The directory has the files of a store, and not the one that says so.
+    /// The directory contains a store's files, but its marker file is missing or damaged.
     #[error(
         "this directory has files of the {0} engine, but its file STORE is missing or damaged; `--salvage` recreates it"
     )]
     Unmarked(EngineKind),
-    /// The store's files are gone, or its making was cut short.
+    /// The store's files are missing, or its creation was interrupted.
     #[error(
         "this store has no file of its engine {0}: they are lost, or its creation was interrupted; `put` and `load` with \
          --engine start over"
     )]
     NoFiles(EngineKind),
-    /// A file that the store had when it was closed is not there.
+    /// A file that existed when the store was closed is now missing.
     #[error("the store's file {0:?} is missing; `--salvage` keeps what is left")]
     Gone(String),
-    /// The directory holds something else.
+    /// The directory contains files that do not belong to a store.
     #[error("the directory contains {0:?} and is not a store; choose an empty one")]
     Foreign(String),
-    /// What says whose directory this is can't be read by this program.
+    /// This program cannot parse the marker file.
     #[error("the file {file:?} says {found:?}; this program reads {expected:?}")]
     Marker {
-        /// The file.
+        /// The name of the marker file.
         file: &'static str,
-        /// What it says.
+        /// The file's actual contents.
         found: String,
-        /// What it should say.
+        /// The expected contents.
         expected: &'static str,
     },
-    /// The store is another engine's.
+    /// The store uses a different engine from the one requested.
     #[error("this store uses the engine {found}, not {asked}")]
     OtherEngine {
-        /// Whose it is.
+        /// The engine that the store uses.
         found: EngineKind,
-        /// Whose it was taken for.
+        /// The engine that was requested.
         asked: EngineKind,
     },
-    /// There is no such workload.
+    /// The workload is invalid.
     #[error("the workload is invalid: {0}")]
     Workload(String),
-    /// The store answered wrongly: a bug in its engine.
+    /// The store returned a wrong answer, which indicates a bug in its engine.
     #[error("wrong answer for the key {key:?}: expected {expected}, found {found}")]
     WrongAnswer {
-        /// What was asked for.
+        /// The key that was read.
         key: String,
-        /// What is right.
+        /// The correct answer.
         expected: String,
-        /// What came.
+        /// The answer that was returned.
         found: String,
     },
-    /// What the engine says.
+    /// An error from the engine.
     #[error(transparent)]
     Engine(#[from] EngineError),
 }
@@ -134,31 +139,31 @@ impl From<DiskError> for StoreError {
     }
 }
 
-/// How to open a store.
+/// The options for opening a store.
 #[derive(Clone, Debug, Default)]
 pub struct Opening {
-    /// The engine by name; an existing store knows its own.
+    /// The name of the engine. It can be omitted for an existing store.
     pub engine: Option<String>,
-    /// Whether to make a store where there is none.
+    /// Whether to create a store if there is none.
     pub makes: bool,
-    /// Whether to say anew whose directory it is, where that is lost and the engine's files tell.
+    /// Whether to recreate a lost marker file, if the engine can be identified from its files.
     pub salvages: bool,
-    /// When writes become durable.
+    /// The point at which writes become durable.
     pub durability: Durability,
-    /// How the engine is tuned; any store can be opened with any of it.
+    /// The engine's tuning options. Any store can be opened with any options.
     pub tuning: EngineOptions,
 }
 
-/// Which rows a scan gives.
+/// The rows that a scan returns.
 #[derive(Clone, Debug, Default)]
 pub struct Range {
-    /// The smallest key, inclusive.
+    /// The inclusive lower bound on keys.
     pub from: Option<Vec<u8>>,
-    /// The largest key, exclusive.
+    /// The exclusive upper bound on keys.
     pub to: Option<Vec<u8>>,
-    /// At most so many rows.
+    /// The maximum number of rows.
     pub limit: Option<usize>,
-    /// From the largest key down.
+    /// Whether to scan in descending key order.
     pub is_backward: bool,
 }
 
@@ -170,7 +175,7 @@ pub struct Store<'a> {
     recovery: Recovery,
 }
 
-/// The names of the engines that keep a store.
+/// Returns the names of the engines that can be used for a store.
 pub fn engines() -> Vec<&'static str> {
     let on_disk = CATALOG
         .iter()
@@ -184,12 +189,12 @@ fn near_miss(name: &str) -> String {
 }
 
 impl StoreError {
-    /// Whether another process has the store.
+    /// Returns whether the error means that another process has the store open.
     pub fn is_in_use(&self) -> bool {
         matches!(self, Self::Engine(EngineError::Disk(DiskError::InUse(_))))
     }
 
-    /// Whether the store was found to be damaged, and nothing else is wrong.
+    /// Returns whether the error was caused solely by damage to the store.
     pub fn is_damage(&self) -> bool {
         matches!(
             self,
@@ -208,8 +213,8 @@ impl Opening {
         kind.map(Some).ok_or_else(unknown)
     }
 
-    /// Looks whether a directory with these names in it can be opened like this, before anything in it is touched. Its
-    /// content is looked at by [`Store::open`].
+    /// Checks whether a directory that contains the given file names can be opened with these
+    /// options, without accessing the directory. [`Store::open`] checks the files' contents.
     ///
     /// # Errors
     /// See [`StoreError`].
@@ -227,10 +232,10 @@ impl Opening {
 }
 
 impl<'a> Store<'a> {
-    /// Opens the store on `disk`, or makes one there.
+    /// Opens the store on `disk`, or creates one.
     ///
     /// # Errors
-    /// See [`StoreError`]. Nothing is changed then.
+    /// See [`StoreError`]. Nothing is changed if an error is returned.
     pub fn open(disk: &'a mut dyn Disk, opening: &Opening) -> Result<Self, StoreError> {
         let names = disk.list()?;
         opening.check(names.iter().map(String::as_str))?;
@@ -242,7 +247,7 @@ impl<'a> Store<'a> {
             Err(_) => false,
         };
         let marked = match owner {
-            // The engine's own files say whose they are.
+            // The engine's own files identify the engine.
             Some(owner) if opening.salvages && is_lost => {
                 marker::write(disk, owner)?;
                 Some(owner)
@@ -265,7 +270,7 @@ impl<'a> Store<'a> {
                 asked
             }
         };
-        // A store whose files are all gone begins anew.
+        // A store whose files are all missing starts afresh.
         if owner.is_some() {
             inventory::check(disk, &names)?;
         }
@@ -273,7 +278,7 @@ impl<'a> Store<'a> {
         let options = EngineOptions {
             durability: opening.durability,
             btree: BTreeOptions {
-                // Nobody asks a store for its log.
+                // A standalone store never ships its log.
                 log_kept_bytes: 0,
                 ..opening.tuning.btree
             },
@@ -282,7 +287,7 @@ impl<'a> Store<'a> {
         let (engine, recovery) = match (kind.entry().open)(disk, &options) {
             Ok(opened) => opened,
             Err(error) => {
-                // Nothing was changed.
+                // Nothing was changed, so restore the file list.
                 if was_closed {
                     inventory::write(disk)?;
                 }
@@ -297,19 +302,20 @@ impl<'a> Store<'a> {
         })
     }
 
-    /// Leaves a list of the store's files behind, so that its next opening finds out if one is gone. A store that is dropped instead is
-    /// whole too, and nothing is found out.
+    /// Closes the store and writes a list of its files, so that a missing file can be detected when
+    /// the store is next opened. If the store is dropped without being closed, it remains intact,
+    /// but missing files are not detected.
     ///
     /// # Errors
-    /// What the disk says.
+    /// Returns any disk error.
     pub fn close(self) -> Result<(), StoreError> {
         inventory::write(self.disk)
     }
 
-    /// How many rows a range has.
+    /// Counts the rows in a range.
     ///
     /// # Errors
-    /// What the engine says.
+    /// Returns any engine error.
     pub fn count(&mut self, range: &Range) -> Result<u64, StoreError> {
         let mut rows = 0;
         self.scan(range, |_, _| {
@@ -319,19 +325,20 @@ impl<'a> Store<'a> {
         Ok(rows)
     }
 
-    /// The value of a key.
+    /// Returns the value of a key.
     ///
     /// # Errors
-    /// What the engine says.
+    /// Returns any engine error.
     pub fn get(&mut self, key: &[u8]) -> Result<Option<Vec<u8>>, StoreError> {
         let value = self.engine.get(self.disk, key, None)?;
         Ok(value.map(|value| value.to_vec()))
     }
 
-    /// Sets a key; durable when it returns, unless the store's durability is *never*.
+    /// Sets the value of a key. The write is durable on return, unless the store's durability is
+    /// *never*.
     ///
     /// # Errors
-    /// What the engine says.
+    /// Returns any engine error.
     pub fn put(&mut self, key: &[u8], value: &[u8]) -> Result<(), StoreError> {
         let copy = Bytes::copy_from_slice;
         self.engine.put(self.disk, copy(key), copy(value))?;
@@ -339,10 +346,11 @@ impl<'a> Store<'a> {
         Ok(())
     }
 
-    /// Removes a key; durable when it returns, unless the store's durability is *never*. Returns whether it was there.
+    /// Removes a key, and returns whether it existed. The removal is durable on return, unless the
+    /// store's durability is *never*.
     ///
     /// # Errors
-    /// What the engine says.
+    /// Returns any engine error.
     pub fn delete(&mut self, key: &[u8]) -> Result<bool, StoreError> {
         let was_there = self.engine.get(self.disk, key, None)?.is_some();
         self.engine.delete(self.disk, Bytes::copy_from_slice(key))?;
@@ -350,11 +358,12 @@ impl<'a> Store<'a> {
         Ok(was_there)
     }
 
-    /// Writes all rows, in batches that are each synced; `progress` is told how many are written after each. They are
-    /// durable then, unless the store's durability is *never*.
+    /// Writes all rows in batches, syncing each batch. After each batch, calls `progress` with the
+    /// number of rows written so far. Those rows are durable, unless the store's durability is
+    /// *never*.
     ///
     /// # Errors
-    /// What the engine says. What was told to `progress` stays.
+    /// Returns any engine error. The rows already reported to `progress` are kept.
     pub fn load(
         &mut self,
         rows: impl IntoIterator<Item = rows::KeyValue>,
@@ -366,10 +375,10 @@ impl<'a> Store<'a> {
         })
     }
 
-    /// As [`load`](Self::load), where something can be done with the store after each batch.
+    /// Works like [`load`](Self::load), but calls `after_batch` with the store after each batch.
     ///
     /// # Errors
-    /// What the engine says, and `after_batch`.
+    /// Returns any error from the engine or from `after_batch`.
     pub fn load_and(
         &mut self,
         rows: impl IntoIterator<Item = rows::KeyValue>,
@@ -391,7 +400,7 @@ impl<'a> Store<'a> {
         self.finish_work()
     }
 
-    /// Does the background work that is due, so that the next command does not begin with what this one has left.
+    /// Completes the pending background work, so that the next command does not inherit it.
     fn finish_work(&mut self) -> Result<(), StoreError> {
         while !Batch::maintain(self)? {}
         self.engine.checkpoint(self.disk)?;
@@ -399,23 +408,27 @@ impl<'a> Store<'a> {
             return Ok(());
         }
         match self.engine.compact(self.disk) {
-            // The rows are stored, whether or not there is room for a second file.
+            // The rows are already stored, so it is not an error if there is no room for the
+            // compacted copy of the file.
             Ok(_) | Err(EngineError::Disk(DiskError::Full(_))) => Ok(()),
             Err(error) => Err(error.into()),
         }
     }
 
-    /// Scattered keys make a copy-on-write tree copy nearly every leaf, and its background work frees only the end of the file.
+    /// Returns whether a copy-on-write tree's file is much larger than its data. Writing scattered
+    /// keys makes the tree copy nearly every leaf, and background work reclaims space only at the
+    /// end of the file.
     fn is_bloated(&self) -> bool {
         let stats = self.engine.stats();
         let allowed = stats.live_bytes.unwrap_or_default() * BLOATED_PERCENT / 100;
         self.kind == EngineKind::Cow && stats.stored_bytes > allowed.max(BLOATED_BYTES_MIN)
     }
 
-    /// Removes all rows from one key up to another, which stays; durable when it returns, unless the store's durability is *never*.
+    /// Removes all rows from `from` up to but excluding `to`. The removal is durable on return,
+    /// unless the store's durability is *never*.
     ///
     /// # Errors
-    /// What the engine says.
+    /// Returns any engine error.
     pub fn delete_range(&mut self, from: &[u8], to: Option<&[u8]>) -> Result<(), StoreError> {
         let change = Change::DeleteRange {
             from: Bytes::copy_from_slice(from),
@@ -426,10 +439,10 @@ impl<'a> Store<'a> {
         Ok(())
     }
 
-    /// Hands rows to `on_row`, in order of keys, until it breaks.
+    /// Passes rows to `on_row` in key order, until the callback returns `Break`.
     ///
     /// # Errors
-    /// What the engine says.
+    /// Returns any engine error.
     pub fn scan(
         &mut self,
         range: &Range,
@@ -444,7 +457,8 @@ impl<'a> Store<'a> {
         };
         let mut page: Vec<Row> = Vec::new();
         let mut page_rows = match self.kind {
-            // Each page reads all of its file, and holds what it gives anyway.
+            // The log engine reads its whole file for each page and holds the results in memory
+            // anyway, so use a single page.
             EngineKind::Log => usize::MAX,
             _ => SCAN_ROWS_MIN,
         };
@@ -474,32 +488,32 @@ impl<'a> Store<'a> {
         Ok(())
     }
 
-    /// Does all the background work that there can be. Returns how many bytes it read and wrote.
+    /// Runs all possible background work. Returns the number of bytes read and written.
     ///
     /// # Errors
-    /// What the engine says.
+    /// Returns any engine error.
     pub fn compact(&mut self) -> Result<u64, StoreError> {
         Ok(self.engine.compact(self.disk)?)
     }
 
-    /// Reads and checks everything.
+    /// Reads and verifies the whole store.
     ///
     /// # Errors
-    /// The first damage that is found.
+    /// Returns the first damage that is found.
     pub fn verify(&mut self) -> Result<(), StoreError> {
         Ok(self.engine.verify(self.disk)?)
     }
 
-    /// The store's files as text, line by line.
+    /// Dumps the store's files as text, calling `line` for each line.
     ///
     /// # Errors
-    /// The first damage that is found.
+    /// Returns the first damage that is found.
     pub fn dump(&mut self, mut line: impl FnMut(&str)) -> Result<(), StoreError> {
         Ok(self.engine.dump(self.disk, &mut line)?)
     }
 }
 
-/// How many rows a scan reads after a page.
+/// Returns the number of rows to read in the scan page that follows `page`.
 fn next_page(rows: usize, page: &[Row]) -> usize {
     let bytes: usize = page.iter().map(|row| row.key.len() + row.value.len()).sum();
     match bytes {

@@ -1,4 +1,5 @@
-//! What a store is made of, as a picture: one row for each memtable, run, segment or level of pages, boxes to scale.
+//! A picture of a store's structure, with one row per memtable, run, segment or level of pages, and
+//! boxes drawn to scale.
 
 use seedbed_view::draw::Theme;
 use seedbed_view::draw::boxes::{Boxes, Kind, Part, Row};
@@ -10,7 +11,7 @@ use super::Store;
 use super::view::{inside, plain_key};
 
 impl Store<'_> {
-    /// Its insides as an SVG document.
+    /// Renders the store's internal structure as an SVG document.
     pub fn inspection_svg(&self, theme: Theme) -> String {
         let inspection = self.engine.inspect();
         let stats = inspection.stats;
@@ -47,7 +48,7 @@ fn kind(kind: PartKind) -> Kind {
     }
 }
 
-/// The kinds of boxes that there are.
+/// Returns the legend for the kinds of boxes that appear in the picture.
 fn bars_legend(bars: &BarsView) -> Vec<(Kind, &'static str)> {
     let parts = || bars.rows.iter().flat_map(|row| &row.parts);
     let there = bars
@@ -78,7 +79,7 @@ fn tree_legend() -> Vec<(Kind, &'static str)> {
     ]
 }
 
-/// The pages by level, the root's first, and what of the file is free.
+/// Returns one row per level of pages, starting at the root, and a row for the file's free space.
 fn tree_rows(tree: &TreeView) -> Vec<Row> {
     let part = |page: &PageView| Part {
         kind: match page.is_dirty {

@@ -1,8 +1,9 @@
-//! Rows as text: JSON Lines of `{"key":…,"value":…}`, or a table (CSV or TSV) with the columns `key` and `value`.
+//! Text formats for rows. These are JSON Lines of `{"key":…,"value":…}`, and tables (CSV or TSV)
+//! with the columns `key` and `value`.
 //!
-//! Keys and values are text, or bytes in hexadecimal digits where that is asked for. Only the first mistake in a file is told, with its
-//! line and column. Whoever loads a file reads it to its end before anything is made of it: a store that has half of a file is worse than one
-//! that has nothing of it.
+//! Keys and values are text or, on request, bytes written as hexadecimal digits. Only the first
+//! error in a file is reported, with its line and column. A file is read to its end before any of
+//! it is loaded, because a partial load is worse than no load at all.
 
 mod reader;
 mod table;
@@ -19,14 +20,15 @@ use serde::Deserialize;
 pub use reader::Reader;
 pub use seedbed_storage::VALUE_BYTES_MAX;
 
-/// What a line of JSON should be.
+/// The expected form of a JSON line, for error messages.
 const OBJECT: &str = "`{\"key\": \"…\", \"value\": \"…\"}`";
 
-/// The longest line, or row of CSV, in bytes. It holds the longest key and value even if JSON escapes each of their bytes as `\u0000`.
+/// The maximum length of a line or CSV row, in bytes. This is enough for the longest key and value,
+/// even if JSON escapes every byte as `\u0000`.
 pub const LINE_BYTES_MAX: usize = 100 * 1024 * 1024;
 const _: () = assert!(6 * (KEY_BYTES_MAX + VALUE_BYTES_MAX) + 1024 < LINE_BYTES_MAX);
 
-/// A row.
+/// A row, which consists of a key and a value.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct KeyValue {
     /// The key.
@@ -35,31 +37,33 @@ pub struct KeyValue {
     pub value: Bytes,
 }
 
-/// How bytes are written as text.
+/// The way in which bytes are written as text.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub enum Spelling {
-    /// As they are: they must be UTF-8.
+    /// The bytes are written unchanged, and must be valid UTF-8.
     #[default]
     Text,
-    /// As hexadecimal digits.
+    /// The bytes are written as hexadecimal digits.
     Hex,
 }
 
-/// The form of a file of rows.
+/// The format of a file of rows.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Form {
-    /// A JSON object on each line.
+    /// One JSON object per line.
     JsonLines,
-    /// A table under a header. The header decides whether commas, semicolons or tabs separate its cells.
+    /// A table with a header. The header determines whether commas, semicolons or tabs separate the
+    /// cells.
     Csv,
 }
 
-/// A form of table.
+/// A table format.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Table {
-    /// Commas between cells, and quotes around those that need them.
+    /// Cells are separated by commas, and quoted if necessary.
     Csv,
-    /// Tabs between cells. A tab, a line's end and a backslash within one are written as `\\t`, `\\n`, `\\r` and `\\\\`.
+    /// Cells are separated by tabs. Within a cell, a tab, line feed, carriage return and backslash
+    /// are written as `\t`, `\n`, `\r` and `\\`.
     Tsv,
 }
 
@@ -71,7 +75,7 @@ impl Table {
         }
     }
 
-    /// Its first line.
+    /// Returns the table's header line.
     pub fn header(self) -> String {
         format!("key{}value", self.separator())
     }
@@ -86,7 +90,7 @@ struct Line<'a> {
     value: Cow<'a, str>,
 }
 
-/// The same, where bytes that are no text have a field of their own.
+/// A JSON line in which a key or value that is not text has a separate hexadecimal field.
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct BytesLine<'a> {
@@ -101,7 +105,7 @@ struct BytesLine<'a> {
 }
 
 impl BytesLine<'_> {
-    /// The row, if it makes sense.
+    /// Returns the row, or `None` if the line is invalid.
     fn row(&self, spelling: Spelling) -> Option<KeyValue> {
         let bytes = |text: &Option<Cow<'_, str>>, hex: &Option<Cow<'_, str>>, max: usize| {
             let bytes = match (text, hex) {
@@ -118,10 +122,10 @@ impl BytesLine<'_> {
     }
 }
 
-/// Reads all rows. `file` is what messages call it.
+/// Reads all rows. `file` is the name to use in error messages.
 ///
 /// # Errors
-/// What is wrong with the first row that is bad, and where.
+/// Returns the problem with the first invalid row, and its location.
 pub fn read(
     file: &str,
     bytes: &[u8],
@@ -133,14 +137,15 @@ pub fn read(
     Reader::new(file, source, Some(form), spelling).collect()
 }
 
-/// A row as a line of JSON, without its end. What is no text stands there in hexadecimal digits: `{"key_hex":"ff","value":"1"}`.
+/// Formats a row as a line of JSON, without a line ending. A key or value that is not text is
+/// written in hexadecimal, as in `{"key_hex":"ff","value":"1"}`.
 pub fn line(key: &[u8], value: &[u8], spelling: Spelling) -> String {
     let mut line = Vec::new();
     push_line(key, value, spelling, &mut line);
     String::from_utf8(line).expect("JSON is text")
 }
 
-/// Pushes such a line to `out`.
+/// Appends a row to `out` as a line of JSON, without a line ending.
 pub fn push_line(key: &[u8], value: &[u8], spelling: Spelling, out: &mut Vec<u8>) {
     let fields = [
         (key, r#"{"key":"#, r#"{"key_hex":"#),
@@ -172,10 +177,11 @@ pub fn push_line(key: &[u8], value: &[u8], spelling: Spelling, out: &mut Vec<u8>
     out.push(b'}');
 }
 
-/// Whether these bytes can stand between JSON's quotes as they are, and need no check for UTF-8.
+/// Returns whether the bytes can be put in a JSON string without escaping or UTF-8 validation.
 fn is_plain_ascii(bytes: &[u8]) -> bool {
     let is_plain = |byte: &u8| (b' '..0x80).contains(byte) & (*byte != b'"') & (*byte != b'\\');
-    // A block without branches is checked with a few vector instructions. The last block overlaps the one before it.
+    // Without branches, each block is checked in a few vector instructions. The last block overlaps
+    // the previous block.
     let block = |block: &[u8; 16]| block.iter().fold(true, |all, byte| all & is_plain(byte));
     match bytes.last_chunk() {
         Some(last) => block(last) && bytes.as_chunks().0.iter().all(block),
@@ -183,15 +189,16 @@ fn is_plain_ascii(bytes: &[u8]) -> bool {
     }
 }
 
-/// Pushes a text as a JSON string.
+/// Appends `text` as a JSON string.
 fn push_quoted(text: &str, out: &mut Vec<u8>) {
     serde_json::to_writer(out, text).expect("a vector takes any text");
 }
 
-/// A row of a table, without the end of its line.
+/// Formats a row of a table, without a line ending.
 ///
 /// # Errors
-/// The key or the value is no text: which, and what helps.
+/// Returns an error if the key or the value is not text. The message says which one is affected and
+/// suggests a remedy.
 pub fn cells(key: &[u8], value: &[u8], table: Table, spelling: Spelling) -> Result<String, String> {
     let cell = |bytes, what| {
         let text = spell(bytes, spelling).ok_or_else(|| {
@@ -222,7 +229,7 @@ pub fn cells(key: &[u8], value: &[u8], table: Table, spelling: Spelling) -> Resu
     ))
 }
 
-/// Bytes as text; `None` when they are none.
+/// Converts bytes to text, or returns `None` if they are not valid UTF-8.
 pub fn spell(bytes: &[u8], spelling: Spelling) -> Option<String> {
     match spelling {
         Spelling::Text => String::from_utf8(bytes.to_vec()).ok(),
@@ -234,10 +241,10 @@ fn digits(bytes: &[u8]) -> String {
     bytes.iter().map(|byte| format!("{byte:02x}")).collect()
 }
 
-/// Text as bytes.
+/// Converts text to bytes.
 ///
 /// # Errors
-/// What is wrong with it.
+/// Returns an error if hexadecimal text is not made of pairs of digits.
 pub fn unspell(text: &str, spelling: Spelling) -> Result<Vec<u8>, String> {
     if spelling == Spelling::Text {
         return Ok(text.as_bytes().to_vec());
@@ -256,7 +263,8 @@ pub fn unspell(text: &str, spelling: Spelling) -> Result<Vec<u8>, String> {
     })
 }
 
-/// Makes a row, or says which of both is wrong: `false` for the key.
+/// Builds a row from its key and value. An error includes a flag, which is `false` if the key is
+/// invalid and `true` if the value is invalid.
 fn row(key: &str, value: &str, spelling: Spelling) -> Result<KeyValue, (bool, String)> {
     let bytes = |text, what: &str, max: usize| {
         let bytes = unspell(text, spelling)?;
@@ -289,7 +297,8 @@ fn read_json_line(text: &str, spelling: Spelling) -> Result<KeyValue, Problem> {
     })
 }
 
-/// What serde says, with what was expected and the field that is probably meant.
+/// Converts a serde error to a problem that states what was expected and suggests the likely field
+/// name.
 fn shape_problem(error: &serde_json::Error, text: &str) -> Problem {
     let message = error.to_string();
     let mut names = message.split('`').skip(1).step_by(2);

@@ -1,4 +1,4 @@
-//! A store as a new one: all of it, or what can still be read where it is damaged.
+//! Copies a store into a new one. If the store is damaged, copies as much as can still be read.
 
 use std::ops::ControlFlow;
 
@@ -9,26 +9,27 @@ use seedbed_storage::{Change, EngineError, EngineKind, EngineOptions, Loss, salv
 use super::batch::Batch;
 use super::{Opening, Range, Store, StoreError, marker};
 
-/// What came of a salvage.
+/// The result of salvaging a store.
 #[derive(Clone, Debug)]
 pub struct Salvaged {
-    /// Rows of the new store.
+    /// The number of rows in the new store.
     pub rows: u64,
-    /// What could not be read.
+    /// The data that could not be read.
     pub losses: Vec<Loss>,
 }
 
 impl Store<'_> {
-    /// Writes every row that can be read of the damaged store on `from` to a new store on `into`, which is empty. Nothing of `from`
-    /// is changed; what is written is durable when this returns.
+    /// Copies every readable row of the damaged store on `from` to a new store on `into`, which
+    /// must be empty. `from` is not modified. The new store is durable when this function returns.
     ///
     /// # Errors
-    /// [`StoreError::NoStore`] where `from` has nothing of a store; what the disks say.
+    /// Returns [`StoreError::NoStore`] if `from` contains no trace of a store, and passes on any
+    /// disk error.
     pub fn salvage(from: &mut dyn Disk, into: &mut dyn Disk) -> Result<Salvaged, StoreError> {
         Self::salvage_tuned(from, into, &EngineOptions::default())
     }
 
-    /// The same, reading with these options.
+    /// Behaves like `salvage`, but reads the damaged store with the given options.
     ///
     /// # Errors
     /// See [`salvage`](Self::salvage).
@@ -47,11 +48,11 @@ impl Store<'_> {
         Ok(Salvaged { rows, losses })
     }
 
-    /// Writes all rows as they are now to a new store of the same engine on `into`, which is empty. They are durable when this
-    /// returns. Returns how many there are.
+    /// Copies all current rows to a new store on `into`, which must be empty. The new store uses
+    /// the same engine. Returns the number of rows copied, all of which are durable on return.
     ///
     /// # Errors
-    /// What the engines say.
+    /// Returns any error from either engine.
     pub fn copy_to(&mut self, into: &mut dyn Disk) -> Result<u64, StoreError> {
         let mut store = make(into, self.kind)?;
         let mut batch = Batch::default();
@@ -69,7 +70,8 @@ impl Store<'_> {
     }
 }
 
-/// Whose files these are. They say it more surely than what says so may be damaged itself.
+/// Determines which engine owns the files on a disk. The file names take precedence over the
+/// marker, which may itself be damaged.
 fn owner(disk: &mut dyn Disk) -> Result<EngineKind, StoreError> {
     let names = disk.list()?;
     let owner = marker::owner(names.iter().map(String::as_str));
@@ -100,7 +102,7 @@ fn write(store: &mut Store<'_>, batch: &mut Batch, change: Change) -> Result<(),
     Ok(())
 }
 
-/// Writes the rest, makes all of it durable, and counts it.
+/// Writes the last batch, makes the store durable, and returns its number of rows.
 fn finish(mut store: Store<'_>, mut batch: Batch) -> Result<u64, StoreError> {
     batch.write(&mut store)?;
     store.engine.sync(store.disk)?;

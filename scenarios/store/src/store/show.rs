@@ -1,4 +1,4 @@
-//! What a store shows of itself, as text for people and as JSON for programs.
+//! Formats a store's statistics and internals as human-readable text and as JSON.
 
 use std::fmt::Write as _;
 
@@ -11,24 +11,26 @@ use serde_json::{Value, json};
 use super::Store;
 use super::view::segment_role;
 
-/// An object with what is said of it and these fields, by their own names.
+/// Builds a JSON object from explicit key-value pairs and from a list of struct fields, which keep
+/// their own names.
 macro_rules! fields {
     ($it:ident: $($name:literal: $value:expr),*; $($field:ident),*) => {
         json!({ $($name: $value,)* $((stringify!($field)): $it.$field),* })
     };
 }
 
-/// The version of what is printed as JSON.
+/// The version of the JSON output format.
 pub const SCHEMA: u64 = 1;
 
 impl Store<'_> {
-    /// What opening it found, if that is worth a word.
+    /// Describes what recovery found when the store was opened, if there is anything worth
+    /// reporting.
     pub fn told_at_opening(&self) -> Option<String> {
         let torn = self.recovery.torn_bytes;
         (torn > 0).then(|| format!("a torn write was truncated: {torn} bytes"))
     }
 
-    /// How it fares, in lines for people.
+    /// Returns the store's statistics as human-readable text.
     pub fn stats_text(&self) -> String {
         let stats = self.engine.stats();
         let number = |value: Option<u64>| value.map_or("not known".to_owned(), |it| it.to_string());
@@ -53,7 +55,7 @@ impl Store<'_> {
         })
     }
 
-    /// How it fares, as JSON.
+    /// Returns the store's statistics as JSON.
     pub fn stats_json(&self) -> Value {
         let stats = self.engine.stats();
         let recovery = &self.recovery;
@@ -70,7 +72,7 @@ impl Store<'_> {
             keys, live_bytes, files, stored_bytes, memory_bytes)
     }
 
-    /// Its insides, in lines for people.
+    /// Returns the store's internal structure as human-readable text.
     pub fn inspection_text(&self) -> String {
         let inspection = self.engine.inspect();
         let mut text = format!("engine {}\n", inspection.engine);
@@ -91,7 +93,7 @@ impl Store<'_> {
         text
     }
 
-    /// Its insides, as JSON.
+    /// Returns the store's internal structure as JSON.
     pub fn inspection_json(&self) -> Value {
         let inspection = self.engine.inspect();
         let structure = match &inspection.structure {
@@ -122,7 +124,7 @@ fn memory_per_key(stats: &EngineStats) -> Option<f64> {
     Some(stats.memory_bytes as f64 / keys as f64)
 }
 
-/// Durability, as the command line has it.
+/// Returns the command-line name of a durability level.
 fn durability(durability: Durability) -> &'static str {
     match durability {
         Durability::EachWrite => "each-write",
@@ -292,7 +294,7 @@ fn tree_text(shape: &TreeShape) -> String {
     text
 }
 
-/// What a page is for, in a word.
+/// Returns a one-word name for a kind of page.
 pub(super) fn page_kind(kind: PageKind) -> &'static str {
     match kind {
         PageKind::Leaf => "leaf",

@@ -1,13 +1,15 @@
-//! Compaction policies side by side, on virtual writes: what a policy costs, before anything is built on it.
+//! Compares compaction policies on simulated writes, so that a policy's costs are known before
+//! anything is built on it.
 //!
-//! Each policy sees the same writes. What comes of it are four measures that can't all be small (Athanassoulis and others,
-//! *Designing Access Methods: The RUM Conjecture*, EDBT 2016): how often a byte is rewritten, how many runs a read must look
-//! into, how much space is taken by what is dead, and how many writes had to wait for background work. The simulator is
-//! the LSM tree's own ([`simulate`](fn@seedbed_storage::lsm::policy::simulate)); here its numbers become text,
-//! JSON and a picture.
+//! Each policy receives the same writes. The comparison reports four measures that cannot all be
+//! minimised at once (Athanassoulis et al., *Designing Access Methods: The RUM Conjecture*, EDBT
+//! 2016): how often each byte is rewritten, how many runs a read must search, how much space dead
+//! data occupies, and how many writes had to wait for background work. The simulation itself
+//! belongs to the LSM tree ([`simulate`](fn@seedbed_storage::lsm::policy::simulate)). This module
+//! renders its results as text, JSON and a picture.
 //!
-//! What real stores have besides and this has not: caches and filters, which spare reads most of the runs; threads that
-//! compact several levels at once; sizes of values that differ.
+//! The simulation omits several features of real stores: caches and filters that let reads skip
+//! most runs, threads that compact several levels at once, and values of varying size.
 
 use std::fmt::Write as _;
 
@@ -21,11 +23,11 @@ use super::SCHEMA;
 use seedbed_view::draw::Theme;
 use seedbed_view::draw::charts::{Charts, Panel};
 
-/// Columns of a chart of text.
+/// The width of a text chart, in columns.
 const COLUMNS: usize = 60;
 const EIGHTHS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 
-/// What came of some policies under the same writes.
+/// The results of running several policies on the same writes.
 #[derive(Clone, Debug)]
 pub struct Comparison {
     options: SimulationOptions,
@@ -33,7 +35,7 @@ pub struct Comparison {
     runs: Vec<(Policy, Simulation)>,
 }
 
-/// A measure: its name, and its value at a moment.
+/// The name of a measure, and a function that extracts its value from a sample.
 type Measure = (&'static str, fn(&Sample) -> f64);
 
 const MEASURES: [Measure; 4] = [
@@ -53,7 +55,8 @@ fn per_mille(value: u64) -> f64 {
     value as f64 / 1000.0
 }
 
-/// Runs each policy under the writes that the options and the seed say; the options' own policy does not count.
+/// Runs each policy on the writes determined by `options` and `seed`. The policy in `options` is
+/// ignored.
 pub fn compare(policies: &[Policy], options: &SimulationOptions, seed: u64) -> Comparison {
     let run = |policy: &Policy| {
         let options = SimulationOptions {
@@ -71,7 +74,7 @@ pub fn compare(policies: &[Policy], options: &SimulationOptions, seed: u64) -> C
 }
 
 impl Comparison {
-    /// What was simulated, in a line.
+    /// Describes the simulated workload in one line.
     fn words(&self) -> String {
         let it = &self.options;
         let pattern = pattern(it.pattern);
@@ -86,7 +89,8 @@ impl Comparison {
         )
     }
 
-    /// For people: the numbers at the end, and how they came to be as charts of text.
+    /// Returns the final values as human-readable text, with text charts that show how the values
+    /// changed over time.
     pub fn to_text(&self) -> String {
         let mut text = format!("{}\n\n{:26}", self.words(), "");
         // Writing to a string can't fail.
@@ -116,7 +120,7 @@ impl Comparison {
         samples.map(of).fold(0.0, f64::max)
     }
 
-    /// The numbers at the end, by name.
+    /// Returns the final values of each measure, with the measure's name.
     fn table(&self) -> Vec<(&'static str, Vec<String>)> {
         let row = |name, of: &dyn Fn(&Simulation) -> String| {
             let cells = self.runs.iter().map(|(_, simulation)| of(simulation));
@@ -140,7 +144,7 @@ impl Comparison {
         table
     }
 
-    /// For programs.
+    /// Returns the comparison as JSON.
     pub fn to_json(&self) -> Value {
         let it = &self.options;
         let runs: Vec<Value> = self.runs.iter().map(run_json).collect();
@@ -160,7 +164,7 @@ impl Comparison {
         })
     }
 
-    /// As charts, in an SVG document.
+    /// Draws the comparison as charts in an SVG document.
     pub fn to_svg(&self, theme: Theme) -> String {
         let panels = MEASURES.iter().map(|(title, of)| Panel {
             title,
@@ -223,8 +227,8 @@ fn run_json((policy, simulation): &(Policy, Simulation)) -> Value {
     })
 }
 
-/// The course of a measure in a line of blocks. Where more samples than columns fall together, the highest is shown: that is
-/// where it hurts.
+/// Draws a measure over time as a line of block characters. If several samples share a column, the
+/// highest is shown, because peaks matter most.
 fn chart(samples: &[Sample], of: fn(&Sample) -> f64, highest: f64) -> String {
     let columns = samples.len().min(COLUMNS);
     (0..columns)
@@ -290,7 +294,8 @@ mod tests {
         for (measure, _) in MEASURES {
             assert!(text.contains(&format!("\n{measure}")), "{text}");
         }
-        // The writes pile up for the one that never merges: its last runs are the highest of the chart.
+        // Runs accumulate under the policy that never merges, so its last values are the highest in
+        // the chart.
         let runs = text.split("\nruns a read searches, 0 to ").nth(1).unwrap();
         let never = runs.lines().find(|line| line.contains("never")).unwrap();
         assert!(never.ends_with('█') && !never.contains("█ "), "{never}");
@@ -299,7 +304,7 @@ mod tests {
         let lines = document
             .descendants()
             .filter(|it| it.attribute("class") == Some("fault-line dashed"));
-        // One in the legend, and one in each of the four panels.
+        // There is one line in the legend and one in each of the four panels.
         assert_eq!(lines.count(), 5);
     }
 }

@@ -44,7 +44,7 @@ fn every_engine_keeps_a_store_that_knows_whose_it_is() {
         assert!(store.delete(b"b").unwrap() && !store.delete(b"b").unwrap());
         store.compact().unwrap();
         store.verify().unwrap();
-        // It is opened again without a name.
+        // Reopen the store without naming the engine.
         let mut store = Store::open(&mut disk, &Opening::default()).unwrap();
         assert_eq!(store.get(b"a").unwrap(), Some(b"1".to_vec()));
         let mut lines = Vec::new();
@@ -162,7 +162,7 @@ fn scans_go_both_ways_in_pages_within_bounds() {
     );
 }
 
-/// The place, what is wrong and what was expected, of a file with a mistake.
+/// Returns the position, the problem and the expected input that are reported for an invalid file.
 fn mistake(text: &str, form: Form, spelling: Spelling) -> String {
     let found = read("rows", text.as_bytes(), form, spelling).unwrap_err();
     let expected = found
@@ -268,7 +268,8 @@ fn quotes_commas_and_line_ends_within_quotes_are_part_of_a_value() {
         .iter()
         .map(|row| (&row.key[..], &row.value[..]))
         .collect();
-    // Spreadsheets write rows of a comma only. Quotes say that nothing is meant.
+    // Spreadsheets write blank rows as a single comma. Quotes show that an empty key and value are
+    // intended.
     let nothing: (&[u8], &[u8]) = (b"", b"");
     assert_eq!(rows, [(&b"a,\"b\""[..], &b"one\r\ntwo"[..]), nothing]);
     let hex = read("r", b"key,value\nfF00,\n", Form::Csv, Spelling::Hex).unwrap();
@@ -428,7 +429,7 @@ fn a_store_that_was_closed_misses_any_file_and_one_that_was_not_makes_do() {
                 "{refused}"
             );
         }
-        // A list that is torn says nothing, and is no reason to refuse.
+        // A torn file list carries no information, so the store still opens.
         let list = disk.open("FILES", OpenMode::Existing).unwrap();
         disk.write_at(list, 30, b"?").unwrap();
         Store::open(&mut disk, &Opening::default()).unwrap();
@@ -437,7 +438,8 @@ fn a_store_that_was_closed_misses_any_file_and_one_that_was_not_makes_do() {
     }
 }
 
-/// An answer to a backup, or a note that somebody left there, was once missed when it was gone.
+/// Checks that the store does not report an unrelated file, such as `BACKUP.done` or a user's
+/// notes, as missing after the file is removed.
 #[test]
 fn a_store_that_was_closed_does_not_miss_files_of_others() {
     let others = ["BACKUP.done", "notes.txt"];
@@ -494,10 +496,11 @@ fn a_copy_has_all_rows_and_a_salvage_of_a_sound_store_too() {
     }
 }
 
-/// Many small loads once left a hundred times the data, or a log that each command read again.
+/// Checks that a hundred small loads of the same rows do not leave a hundred copies of the data, or
+/// a log that every command must reread.
 #[test]
 fn a_hundred_small_loads_of_the_same_rows_take_less_than_three_times_the_data() {
-    // What can't be packed.
+    // Random values cannot be compressed.
     let mut random = Stream::named(Seed(1), "noise");
     let noise: Vec<u8> = (0..1 << 20).map(|_| random.below(256) as u8).collect();
     let noise = Bytes::from(noise);
@@ -525,7 +528,8 @@ fn a_hundred_small_loads_of_the_same_rows_take_less_than_three_times_the_data() 
     }
 }
 
-/// Each of these loads touches every leaf, which once left a copy-on-write tree with a second tree's worth of free pages.
+/// Each load touches every leaf. This must not leave a copy-on-write tree with a second tree's
+/// worth of free pages.
 #[test]
 fn loads_of_scattered_keys_take_less_than_three_times_the_data() {
     for engine in engines().into_iter().filter(|it| *it != "log") {
@@ -543,7 +547,7 @@ fn loads_of_scattered_keys_take_less_than_three_times_the_data() {
     }
 }
 
-/// Each command used to replay all that a load had written.
+/// Checks that later commands do not have to replay everything that a load wrote.
 #[test]
 fn a_store_opens_after_a_load_as_quickly_as_after_a_compaction() {
     for engine in engines() {
@@ -584,7 +588,8 @@ fn pages_of_a_scan_grow_until_they_have_enough_bytes_and_shrink_when_they_have_t
     assert_eq!(next_page(1, &page(1, SCAN_BYTES)), 1);
 }
 
-/// A batch of a load is bounded by bytes too: no engine takes a batch of any length.
+/// A load's batches are also limited by size in bytes, because no engine accepts arbitrarily large
+/// batches.
 #[test]
 fn a_load_of_long_values_is_written_in_short_batches() {
     let mut disk = disk();

@@ -1,62 +1,62 @@
-//! The workloads that everybody knows.
+//! The catalog of standard workloads.
 
 use super::Popularity;
 
 /// A workload.
 #[derive(Clone, Copy, Debug)]
 pub struct Workload {
-    /// Its name, as the command line has it.
+    /// The workload's name on the command line.
     pub name: &'static str,
-    /// One line on it.
+    /// A one-line description.
     pub about: &'static str,
-    /// What it finds.
+    /// The initial state of the store.
     pub begins: Begins,
-    /// What it does, with how many of a hundred operations each takes.
+    /// The kinds of operation, each with its percentage of the total.
     pub mix: &'static [(Kind, u32)],
-    /// How often each key is asked for.
+    /// The distribution from which keys are chosen.
     pub popularity: Popularity,
-    /// How keys are spelt.
+    /// The format of the keys.
     pub names: Names,
 }
 
-/// What a workload finds at its beginning.
+/// The state of the store at the start of a workload.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Begins {
-    /// Nothing.
+    /// The store is empty.
     Empty,
-    /// A row for every key.
+    /// The store contains a row for every key.
     Loaded,
 }
 
 /// A kind of operation.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Kind {
-    /// Reads a key that is there.
+    /// Reads an existing key.
     Read,
-    /// Reads a key that is not there, between two that are.
+    /// Reads a missing key that sorts between two existing keys.
     ReadMissing,
-    /// Writes one of the keys, whether it is there or not.
+    /// Writes one of the workload's keys, whether or not it already exists.
     Write,
-    /// Writes a key that was never there.
+    /// Writes a new key.
     Insert,
-    /// Reads a key and writes it.
+    /// Reads a key and then writes it.
     ReadModifyWrite,
-    /// Reads rows in order from a key on: ten.
+    /// Reads ten consecutive rows, starting at a key.
     Seek,
-    /// Reads rows in order from a key on: 1 to 100.
+    /// Reads 1 to 100 consecutive rows, starting at a key.
     Scan,
 }
 
-/// How keys are spelt.
+/// The format of a workload's keys.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Names {
-    /// In the order of their numbers, as decimal digits.
+    /// Decimal keys that sort in numerical order.
     Ordered,
-    /// In no order, as hexadecimal digits: rows that are written one after the other lie apart.
+    /// Hashed hexadecimal keys, so that consecutively written rows are far apart in key order.
     Hashed,
 }
 
-/// YCSB's exponent.
+/// The Zipf exponent that YCSB uses.
 const ZIPF: f64 = 0.99;
 const POPULAR: Popularity = Popularity::Scattered { exponent: ZIPF };
 
@@ -93,7 +93,7 @@ const fn plain(
     }
 }
 
-/// All workloads. A new one is one more line here.
+/// All workloads. To add a workload, add an entry here.
 pub const CATALOG: &[Workload] = &[
     plain(
         "fillseq",
@@ -182,7 +182,7 @@ pub const CATALOG: &[Workload] = &[
     ),
 ];
 
-/// The workload of this name.
+/// Returns the workload with the given name.
 pub fn find(name: &str) -> Option<&'static Workload> {
     CATALOG.iter().find(|workload| workload.name == name)
 }

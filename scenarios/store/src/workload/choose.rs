@@ -1,29 +1,30 @@
-//! Which key the next operation is about.
+//! Chooses the key for each operation.
 
 use seedbed_sim::{Stream, Zipf, ZipfError};
 use xxhash_rust::xxh3::xxh3_64;
 
-/// How often each key is asked for.
+/// The distribution from which keys are chosen.
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub enum Popularity {
-    /// All alike.
+    /// All keys are equally likely.
     Uniform,
-    /// The i-th key (from 1) with a chance in proportion to `1 / i^exponent`.
+    /// The i-th key, counting from 1, is chosen with probability proportional to `1 / i^exponent`.
     Zipf {
-        /// The exponent, from 0 (all alike) to 20.
+        /// The exponent, from 0 (uniform) to 20.
         exponent: f64,
     },
-    /// By Zipf's law too, with the popular keys strewn over all of them: what is popular is not what is next to each other.
+    /// A Zipf distribution in which the popular keys are scattered over the key space rather than
+    /// adjacent.
     Scattered {
         /// The exponent.
         exponent: f64,
     },
-    /// By Zipf's law, the last key the most popular: news.
+    /// A Zipf distribution in which the newest key is the most popular, as with news articles.
     Latest {
         /// The exponent.
         exponent: f64,
     },
-    /// One after the other, and from the first again.
+    /// Keys are chosen sequentially, wrapping around after the last.
     InTurn,
 }
 
@@ -31,13 +32,13 @@ pub enum Popularity {
 #[derive(Clone, Debug)]
 pub struct Chooser {
     popularity: Popularity,
-    /// The law for the count that was last asked about.
+    /// The Zipf distribution for the most recently requested key count.
     zipf: Option<Zipf>,
     next: u64,
 }
 
 impl Popularity {
-    /// How skewed it is, where it is.
+    /// Returns a mutable reference to the Zipf exponent, if the distribution has one.
     pub fn exponent(&mut self) -> Option<&mut f64> {
         match self {
             Self::Zipf { exponent } | Self::Scattered { exponent } | Self::Latest { exponent } => {
@@ -49,10 +50,10 @@ impl Popularity {
 }
 
 impl Chooser {
-    /// A chooser among `count` keys, at least one; there may be more later.
+    /// Creates a chooser for `count` keys, which must be at least one. The count may grow later.
     ///
     /// # Errors
-    /// When the count or the exponent makes no Zipf distribution.
+    /// Returns an error if the count or the exponent is invalid for a Zipf distribution.
     pub fn new(mut popularity: Popularity, count: u64) -> Result<Self, ZipfError> {
         let exponent = popularity.exponent().copied();
         Ok(Self {
@@ -62,17 +63,17 @@ impl Chooser {
         })
     }
 
-    /// The number of a key, from 0 to `count` - 1.
+    /// Chooses a key and returns its number, from 0 to `count` - 1.
     ///
     /// # Panics
-    /// When `count` is zero, or more than a Zipf distribution can have.
+    /// Panics if `count` is zero or too large for a Zipf distribution.
     pub fn pick(&mut self, count: u64, random: &mut Stream) -> u64 {
         assert!(count > 0, "there is a key to choose");
         match self.popularity {
             Popularity::Uniform => random.below(count),
             Popularity::Zipf { .. } => self.rank(count, random),
             Popularity::Scattered { .. } => {
-                // As in YCSB two popular ranks may fall on one key.
+                // As in YCSB, two popular ranks may map to the same key.
                 xxh3_64(&self.rank(count, random).to_le_bytes()) % count
             }
             Popularity::Latest { .. } => count - 1 - self.rank(count, random),

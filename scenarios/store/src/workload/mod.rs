@@ -1,22 +1,25 @@
 //! Workloads: which keys are read and written, how often, and in which order.
 //!
-//! One generator for whoever needs operations on keys and values: the bench of a store (`seedbed store bench`), benches of
-//! this project, and the loads of scenarios, which choose their keys by it.
+//! A single generator produces key-value operations for the store benchmark (`seedbed store bench`)
+//! and the project's own benchmarks. Scenario workloads also use it to choose their keys.
 //!
 //! ```text
 //!   Workload (mix, popularity, names)  +  seed  ──►  Generator  ──►  Put, Get, Scan, ReadModifyWrite, …
 //! ```
 //!
-//! - [`CATALOG`] has the core workloads A to F of YCSB (Cooper and others, *Benchmarking Cloud Serving Systems with YCSB*,
-//!   SoCC 2010, table 2) and workloads in the manner of LevelDB's `db_bench`.
-//! - [`Chooser`] says which key an operation is about: all alike, by Zipf's law, the latest first, or one after the other.
+//! - [`CATALOG`] contains YCSB's core workloads A to F (Cooper et al., *Benchmarking Cloud Serving
+//!   Systems with YCSB*, SoCC 2010, table 2) and workloads modelled on LevelDB's `db_bench`.
+//! - [`Chooser`] selects the key for each operation: uniformly, by Zipf's law, favouring the latest
+//!   keys, or sequentially.
 //!
-//! Keys have [`KEY_BYTES`] bytes. Values are half compressible, as `db_bench` has them: each fifty random bytes come twice.
-//! The same workload, sizes and seed give the same operations on every platform. A generator knows which keys are there,
-//! so that a bench can check the answers it gets: one that is fast and wrong should not go unnoticed.
+//! Keys are [`KEY_BYTES`] bytes long. As in `db_bench`, values compress to half their size, because
+//! each run of fifty random bytes appears twice. The same workload, sizes and seed produce the same
+//! operations on every platform. A generator tracks which keys exist, so a benchmark can verify its
+//! results and detect an engine that is fast but wrong.
 //!
-//! What the originals do and this does not: several threads (`readwhilewriting` has one thread that writes now and
-//! then), several fields in a value (YCSB has ten of 100 bytes), a throttle.
+//! Unlike the originals, this generator has no throttle, no multi-field values (YCSB uses ten
+//! fields of 100 bytes) and no concurrency (`readwhilewriting` uses a single thread that writes
+//! occasionally).
 
 mod catalog;
 mod choose;

@@ -25,7 +25,8 @@ fn every_mix_adds_up_to_a_hundred_and_every_name_is_there_once() {
     }
 }
 
-/// What a generator says is there is there, what it says is not is not, and its parts are as large as its mix says.
+/// Checks that a generator correctly reports which keys exist, and that the proportions of its
+/// operations match its mix.
 #[test]
 fn workloads_do_what_their_mix_says_and_know_what_is_there() {
     for workload in CATALOG {
@@ -102,7 +103,7 @@ fn filling_in_order_writes_every_key_once_and_in_order() {
     assert!(keys.is_sorted_by(|a, b| a < b));
 }
 
-/// How often each of a hundred keys is chosen in ten thousand times.
+/// Counts how often each of 100 keys is chosen in 10,000 draws.
 fn counts(popularity: Popularity) -> Vec<u32> {
     let mut chooser = Chooser::new(popularity, 100).unwrap();
     let mut random = Stream::named(Seed(3), "choices");
@@ -124,11 +125,11 @@ fn each_popularity_favours_its_own_keys() {
     let latest = counts(Popularity::Latest { exponent });
     let scattered = counts(Popularity::Scattered { exponent });
     assert_eq!((most(&zipf), most(&latest)), (0, 99));
-    // The first of a hundred ranks gets 19 % of the draws.
+    // The most popular of the hundred keys is chosen 19 % of the time.
     assert!((1700..2200).contains(&zipf[0]), "{}", zipf[0]);
     let mirrored: Vec<u32> = latest.into_iter().rev().collect();
     assert_eq!(mirrored, zipf);
-    // As skewed, elsewhere.
+    // The scattered distribution is just as skewed, but favours a different key.
     assert!(most(&scattered) != 0 && scattered[most(&scattered)] >= zipf[0]);
 }
 
@@ -140,7 +141,8 @@ fn the_latest_key_is_the_favourite_also_when_there_are_more() {
     for count in 10..1010 {
         last += u32::from(chooser.pick(count, &mut random) + 1 == count);
     }
-    // Between one in three (of ten keys) and one in seven (of a thousand).
+    // The latest key's probability ranges from one in three (with ten keys) to one in seven (with a
+    // thousand).
     assert!((130..330).contains(&last), "{last}");
     assert!(Chooser::new(Popularity::Zipf { exponent: -1.0 }, 10).is_err());
 }

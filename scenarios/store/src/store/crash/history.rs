@@ -1,12 +1,14 @@
-//! Every state a crash may leave.
+//! Builds and checks every state that a crash may leave.
 //!
-//! A random history of writes, syncs and background work runs on a simulated disk. At every operation of the disk, the
-//! states that a crash may leave there are built ([`CrashImages`]: all of them where they are few, and drawn ones of every
-//! policy where they are many: all of it, none, prefixes, subsets, torn sectors, torn bytes, zeros and garbage, names
-//! without contents and contents without names) and the engine is opened on each. Its content must be what the model was after the
-//! first i writes, for one i between the last write that was acknowledged as durable and the last that was begun: nothing
-//! lost, nothing invented, batches whole, a prefix. `verify` must hold, and the engine must go on working. And recovery itself is cut
-//! short at every operation, and begun again; that is done on every eighth image.
+//! A random history of writes, syncs and background work runs on a simulated disk. At every disk
+//! operation, [`CrashImages`] builds the states that a crash may leave. It builds all of them if
+//! there are few, and otherwise samples from every policy: everything, nothing, prefixes, subsets,
+//! torn sectors, torn bytes, zeros and garbage, names without contents, and contents without names.
+//! The engine is then opened on each image. Its contents must equal the model after the first i
+//! writes, for some i between the last write acknowledged as durable and the last write started. In
+//! other words, a prefix of whole batches survives, and nothing is lost or invented. `verify` must
+//! succeed, and the engine must continue to work. On every eighth image, recovery itself is also
+//! interrupted at every operation and restarted.
 
 use bytes::Bytes;
 use seedbed_sim::{
@@ -18,13 +20,14 @@ use seedbed_storage::{Durability, Engine, Lsn, SnapshotId};
 use super::workload::{Mix, apply};
 use super::{Model, Subject, Violation, content, difference};
 
-/// How many states of one crash are looked at, at most.
+/// The maximum number of states that are checked for one crash.
 const STATES_MAX: u64 = 12;
 
-/// Of so many images one is crashed again at every operation of its recovery: an opening has many.
+/// The interval at which crash images are also crashed again at every operation of their recovery.
+/// Recovery performs too many operations to do this for every image.
 const CRASHED_AGAIN_EVERY: usize = 8;
 
-/// A disk whose syncs take a while.
+/// Creates a disk whose syncs take a non-zero time.
 pub fn slow_disk() -> SimDisk {
     SimDisk::new(DiskConfig {
         sync_latency: Span::from_millis(1),
@@ -32,7 +35,7 @@ pub fn slow_disk() -> SimDisk {
     })
 }
 
-/// From now on the disk's syncs make nothing durable.
+/// Makes all later syncs of the disk report success without making anything durable.
 fn begin_to_lie(disk: &mut SimDisk) {
     let fault = DiskFault {
         node: NodeId(0),
@@ -42,11 +45,12 @@ fn begin_to_lie(disk: &mut SimDisk) {
     disk.begin_fault(FaultId(1), &fault, disk.now());
 }
 
-/// A disk that histories run on: it records, whatever else it does.
+/// A disk on which histories can run. It must record its operations, but may also have other
+/// behaviour.
 pub trait Stage: Disk {
-    /// The recording disk in it.
+    /// Returns the underlying recording disk.
     fn recording(&mut self) -> &mut RecordingDisk;
-    /// This one as a disk.
+    /// Returns `self` as a `Disk` trait object.
     fn as_disk(&mut self) -> &mut dyn Disk;
 }
 
@@ -60,36 +64,38 @@ impl Stage for RecordingDisk {
     }
 }
 
-/// A run of a history: which states a crash may leave.
+/// A recorded run of a history, from which the possible crash states are built.
 #[derive(Debug, Default)]
 pub struct History {
-    /// The model after each number of writes.
+    /// The state of the model, indexed by the number of writes applied.
     states: Vec<Model>,
-    /// The engine's position after each number of writes.
+    /// The engine's log position, indexed by the number of writes applied.
     positions: Vec<Lsn>,
-    /// The disk before each operation on it, with the least and the most writes that may survive a crash there.
+    /// The state of the disk before each of its operations, with the minimum and maximum number of
+    /// writes that may survive a crash at that point.
     boundaries: Vec<(SimDisk, usize, usize)>,
 }
 
-/// A history while it runs.
+/// The state of a history that is still running.
 struct Running<'a> {
     history: History,
     engine: Box<dyn Engine>,
     durability: Durability,
     disk: &'a mut dyn Stage,
     mix: Mix,
-    /// Writes that were acknowledged as durable.
+    /// The number of writes that were acknowledged as durable.
     durable: usize,
-    /// Syncs that were begun: the ticket, when it is done, and what it covers.
+    /// The syncs in progress, each with its ticket, its completion time and the number of writes
+    /// that it covers.
     under_way: Vec<(SyncTicket, Instant, usize)>,
     snapshots: Vec<(SnapshotId, usize)>,
 }
 
 impl History {
-    /// Runs a random history of so many steps.
+    /// Runs a random history of `steps` steps.
     ///
     /// # Errors
-    /// What the engine says, and reads that are wrong.
+    /// Returns a violation if the engine fails or a read returns a wrong result.
     pub fn run(
         subject: &Subject,
         disk: &mut dyn Stage,
@@ -129,15 +135,16 @@ impl History {
         Ok(history)
     }
 
-    /// How many operations of the disk there were.
+    /// Returns the number of disk operations in the history.
     pub fn boundary_count(&self) -> usize {
         self.boundaries.len()
     }
 
-    /// Opens images of every boundary. Returns how many there were.
+    /// Opens and checks crash images taken before every disk operation. Returns the number of
+    /// images.
     ///
     /// # Errors
-    /// What was found wrong, and on which image.
+    /// Returns a violation that describes the problem and the image on which it occurred.
     pub fn check(&self, subject: &Subject, random: &mut Stream) -> Result<usize, Violation> {
         let mut images = 0;
         for (at, (disk, durable, begun)) in self.boundaries.iter().enumerate() {
@@ -166,7 +173,8 @@ impl History {
         Ok(images)
     }
 
-    /// Draws one image of a boundary, with the contents that are legal on it.
+    /// Samples one crash image taken before the disk operation `at`. Returns the image and the
+    /// contents that it may legally have.
     pub fn draw_image(&self, at: usize, random: &mut Stream) -> (SimDisk, &[Model]) {
         let (disk, durable, begun) = &self.boundaries[at];
         let crash = CrashImages::of(disk, disk.now());
@@ -180,7 +188,7 @@ impl Running<'_> {
         self.history.states.len() - 1
     }
 
-    /// Takes over the boundaries that the last step crossed.
+    /// Records a crash point for each disk operation that the last step performed.
     fn crossed(&mut self, durable: usize) {
         let begun = self.begun();
         let crossed = self.disk.recording().take_boundaries().into_iter();
@@ -196,7 +204,8 @@ impl Running<'_> {
                 let mut next = self.history.states.last().expect("the empty one").clone();
                 apply(&mut next, &batch);
                 self.history.states.push(next);
-                // Until it is known, no claim of the engine is about this write.
+                // The engine cannot report the write as durable until the write's position is
+                // known.
                 self.history.positions.push(Lsn(u64::MAX));
                 let position = self.engine.write(self.disk.as_disk(), &batch)?;
                 *self.history.positions.last_mut().expect("its own") = position;
@@ -229,7 +238,8 @@ impl Running<'_> {
         self.look(random)
     }
 
-    /// What the engine says is durable must be.
+    /// Records which writes the engine reports as durable, so that the crash images can be checked
+    /// against that report.
     fn believe(&mut self) {
         let durable = self.engine.stats().durable;
         let claimed = self
@@ -271,7 +281,7 @@ impl Running<'_> {
         self.acknowledge(covered);
     }
 
-    /// Reads a key now, and all of a snapshot now and then.
+    /// Checks the current value of one key, and occasionally the full contents of the snapshots.
     fn look(&mut self, random: &mut Stream) -> Result<(), Violation> {
         let key = self.mix.key(random);
         let now = self.history.states.last().expect("the empty one");
@@ -294,11 +304,11 @@ impl Running<'_> {
     }
 }
 
-/// Opens the engine on an image: its content must be one of `legal`, and it must go on working. Returns the disk before
-/// each operation of the recovery.
+/// Opens the engine on an image, and checks that its contents match one of the `legal` states and
+/// that it still works. Returns the state of the disk before each operation of the recovery.
 ///
 /// # Errors
-/// What is wrong.
+/// Returns a violation if the engine fails or a check does not pass.
 pub fn check_image(
     subject: &Subject,
     image: SimDisk,
@@ -312,10 +322,10 @@ pub fn check_image(
     Ok(recovering)
 }
 
-/// Checks an engine that was opened after a crash: its content is one of `legal`, and it goes on working.
+/// Checks that an engine opened after a crash is in one of the `legal` states and still works.
 ///
 /// # Errors
-/// What is wrong.
+/// Returns a violation if the engine fails or a check does not pass.
 pub fn check_opened(
     subject: &Subject,
     engine: &mut dyn Engine,

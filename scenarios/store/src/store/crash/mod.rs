@@ -1,4 +1,5 @@
-//! Crash images of what an engine asked of its disk: every state that a crash may leave, opened and checked.
+//! Crash testing for engines. The harness records an engine's disk operations, then opens and
+//! checks every state that a crash may leave.
 //!
 //! ```text
 //!   workload ──► engine ──► recording disk ──► every state a crash may leave ──► engine ──► the model's content?
@@ -6,13 +7,16 @@
 //!      └────────────────────────────► model: a map of the standard library ───────────────────────┘
 //! ```
 //!
-//! - `history`: a random history, the states a crash may leave at each of its operations, and what must hold on them.
-//! - `workload`: random batches, and random tiny options, under which a few dozen writes reach every part of an engine.
-//! - `tee`: a real disk beside the simulated one, with the same operations.
-//! - `trial`: all of it on a real directory, as `seedbed store crash` does it.
+//! - `history` runs a random history, builds the states that a crash may leave at each operation,
+//!   and checks them.
+//! - `workload` generates random batches, and random options with size limits so small that a few
+//!   dozen writes exercise every part of an engine.
+//! - `tee` applies the same operations to a real disk and to the simulated one.
+//! - `trial` runs the whole test on a real directory, as `seedbed store crash` does.
 //!
-//! It is a harness for any engine and serves the tests of this project too. Each part returns a [`Violation`] that says
-//! what was found and where. An engine takes part as a [`Subject`].
+//! The harness works with any engine, and this project's own tests use it too. Each part returns a
+//! [`Violation`] that describes what went wrong and where. The engine under test is given as a
+//! [`Subject`].
 
 mod history;
 mod tee;
@@ -33,41 +37,41 @@ pub use seedbed_sim::Syncs;
 pub use tee::{TeeDisk, put_into};
 pub use trial::{Report, Trial};
 
-/// What an engine should hold.
+/// The expected contents of an engine.
 pub type Model = BTreeMap<Bytes, Bytes>;
 
-/// An engine to be put to the test.
+/// An engine under test.
 #[derive(Clone, Debug)]
 pub struct Subject {
-    /// Which one.
+    /// The kind of engine.
     pub kind: EngineKind,
-    /// How it is opened.
+    /// The options with which the engine is opened.
     pub options: EngineOptions,
 }
 
 impl Subject {
-    /// This engine with a bug.
+    /// Returns this subject with a planted bug.
     #[must_use]
     pub fn with(mut self, planted: Planted) -> Self {
         self.options.planted = planted;
         self
     }
 
-    /// Opens it.
+    /// Opens the engine on `disk`.
     ///
     /// # Errors
-    /// What the engine says.
+    /// Returns any error from the engine.
     pub fn open(&self, disk: &mut dyn Disk) -> Result<Box<dyn Engine>, EngineError> {
         open_engine(self.kind, disk, &self.options).map(|(engine, _)| engine)
     }
 }
 
-/// What must not happen, with a word on where.
+/// A description of a failed check and where it occurred.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation(pub String);
 
 impl Violation {
-    /// The same, and where it was.
+    /// Prefixes the description with a location.
     #[must_use]
     pub fn at(self, place: &str) -> Self {
         Self(format!("{place}: {}", self.0))
@@ -80,10 +84,10 @@ impl From<EngineError> for Violation {
     }
 }
 
-/// The content of an engine, by a scan in pages of `page` rows.
+/// Reads the contents of an engine by scanning it in pages of `page` rows.
 ///
 /// # Errors
-/// What the engine says.
+/// Returns any error from the engine.
 pub fn content(
     engine: &mut dyn Engine,
     disk: &mut dyn Disk,
@@ -104,7 +108,7 @@ pub fn content(
     }
 }
 
-/// How the first few rows differ, in words.
+/// Describes the first few rows in which `found` differs from `expected`.
 pub fn difference(found: &Model, expected: &Model) -> String {
     let missing = expected
         .iter()

@@ -1,7 +1,8 @@
-//! A real directory beside the simulated disk: the same operations on both, with the same results.
+//! A disk that applies every operation to both a real directory and the simulated disk, and checks
+//! that the results match.
 //!
-//! So the crash images of the simulated disk are those of what a real directory was asked to do, and can be put into
-//! another real directory and opened there.
+//! The crash images of the simulated disk therefore reflect the operations performed on a real
+//! directory. They can be copied into another real directory and opened there.
 
 use seedbed_sim::{
     Disk, DiskCounters, DiskError, FileHandle, OpenMode, RecordingDisk, SimDisk, Spent, SyncTicket,
@@ -9,16 +10,16 @@ use seedbed_sim::{
 
 use super::{Stage, slow_disk};
 
-/// Both disks.
+/// A simulated disk paired with a real one.
 pub struct TeeDisk {
     simulated: RecordingDisk,
     real: Box<dyn Disk>,
-    /// Handles of the one with those of the other.
+    /// The pairs of corresponding file handles on the two disks.
     handles: Vec<(FileHandle, FileHandle)>,
 }
 
 impl TeeDisk {
-    /// An empty disk beside `real`, which is empty too.
+    /// Pairs an empty simulated disk with `real`, which must also be empty.
     pub fn new(real: Box<dyn Disk>) -> Self {
         Self {
             simulated: RecordingDisk::new(slow_disk()),
@@ -36,10 +37,10 @@ impl TeeDisk {
     }
 }
 
-/// Writes the files of a simulated disk to another one.
+/// Copies the files of a simulated disk to another disk.
 ///
 /// # Errors
-/// What either disk says.
+/// Returns any error from either disk.
 pub fn put_into(disk: &mut SimDisk, real: &mut dyn Disk) -> Result<(), DiskError> {
     for name in disk.list()? {
         let file = disk.open(&name, OpenMode::Existing)?;
@@ -63,7 +64,7 @@ impl Stage for TeeDisk {
     }
 }
 
-/// Both did the same.
+/// Asserts that both disks returned the same result, and returns that result.
 fn same<T: PartialEq + std::fmt::Debug>(
     simulated: Result<T, DiskError>,
     real: &Result<T, DiskError>,

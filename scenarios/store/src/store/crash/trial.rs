@@ -1,8 +1,9 @@
-//! Histories on a real directory, and crash images of what was asked of it.
+//! Runs histories on a real directory, and checks crash images of the operations performed on it.
 //!
-//! A crash of a process is easily had on a real machine, a loss of power is not. So the operations that an engine asks of a
-//! real directory go to a simulated disk too, which knows which of them a power loss may undo. The images are opened in
-//! memory, all of them, and now and then one is put into a real directory and opened there.
+//! It is easy to crash a process on a real machine, but hard to cut its power. The engine's
+//! operations on a real directory are therefore also sent to a simulated disk, which tracks which
+//! of them a power loss may undo. All images are opened in memory, and some are also copied into a
+//! real directory and opened there.
 
 use seedbed_sim::{Disk, Seed, SimDisk, Stream, Syncs};
 use seedbed_storage::{EngineError, EngineKind};
@@ -12,24 +13,26 @@ use super::super::{Opening, SCHEMA, StoreError};
 use super::workload::tiny_options;
 use super::{History, Model, Subject, TeeDisk, Violation, check_opened, put_into};
 
-/// Of the operations of a history, an image of one in so many is opened in a real directory too.
+/// The interval, in operations of a history, at which a crash image is also opened in a real
+/// directory.
 const REAL_EVERY: usize = 25;
 
-/// What to try.
+/// The parameters of a crash trial.
 #[derive(Clone, Copy, Debug)]
 pub struct Trial {
     kind: EngineKind,
-    /// Images to open, at least.
+    /// The minimum number of images to open.
     pub images: u64,
-    /// Steps of each history.
+    /// The number of steps in each history.
     pub steps: usize,
-    /// The seed of the first history; each has one of its own.
+    /// The seed of the first history. Each history has its own seed.
     pub seed: u64,
-    /// Whether syncs make durable what they say. Where they lie, acknowledged writes are lost, and that must be found.
+    /// Whether syncs really make data durable. If they do not, acknowledged writes are lost, and
+    /// the trial must detect the loss.
     pub syncs: Syncs,
 }
 
-/// What came of a trial.
+/// The result of a trial.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Report {
     engine: String,
@@ -41,10 +44,10 @@ pub struct Report {
 }
 
 impl Trial {
-    /// A trial of the engine that is named.
+    /// Creates a trial of the named engine.
     ///
     /// # Errors
-    /// When there is no such engine, or none is named.
+    /// Returns an error if no engine is named or the named engine does not exist.
     pub fn of(engine: Option<&str>) -> Result<Self, StoreError> {
         let opening = Opening {
             engine: engine.map(str::to_owned),
@@ -59,10 +62,12 @@ impl Trial {
         })
     }
 
-    /// Runs it. `make` gives a real disk with nothing on it, each time another; `progress` is told how many images were opened.
+    /// Runs the trial. `make` must return a new, empty real disk on each call. `progress` receives
+    /// the number of images opened so far.
     ///
     /// # Errors
-    /// When a disk can't be had, as `make` says it. What is wrong with the engine is in the report.
+    /// Returns the error from `make` if a disk cannot be created. Problems with the engine are
+    /// recorded in the report instead.
     pub fn run<D: Disk + 'static, E>(
         &self,
         make: &mut impl FnMut() -> Result<D, E>,
@@ -131,12 +136,12 @@ fn check_real(
 }
 
 impl Report {
-    /// Whether every image was as it must be.
+    /// Returns whether every image passed its checks.
     pub fn holds(&self) -> bool {
         self.violation.is_none()
     }
 
-    /// For people.
+    /// Returns the report as human-readable text.
     pub fn to_text(&self) -> String {
         let mut text = format!(
             "engine {}: {} histories with {} operations on a real directory; {} crash images opened, {} of them there\n",
@@ -154,7 +159,7 @@ impl Report {
         text
     }
 
-    /// For programs.
+    /// Returns the report as JSON.
     pub fn to_json(&self) -> Value {
         let violation = self.violation.as_ref();
         json!({
@@ -178,7 +183,7 @@ mod tests {
     use super::super::super::engines;
     use super::*;
 
-    /// A disk that takes the place of a real one.
+    /// Creates a simulated disk that stands in for a real one.
     fn make() -> Result<SimDisk, Infallible> {
         Ok(SimDisk::new(DiskConfig::instant()))
     }

@@ -1,4 +1,4 @@
-//! What is asked of engines: random batches, and random tiny options.
+//! Random batches and random small-scale options for testing engines.
 
 use bytes::Bytes;
 use seedbed_sim::Stream;
@@ -8,8 +8,8 @@ use seedbed_storage::{BTreeOptions, Change, CowOptions, Durability, EngineOption
 
 use super::Model;
 
-/// Options under which a few dozen writes reach every part of an engine, drawn anew for each run. An engine with settings
-/// of its own adds them here.
+/// Samples options under which a few dozen writes exercise every part of an engine. Each run gets
+/// new options. An engine that has its own settings should add them here.
 pub fn tiny_options(random: &mut Stream) -> EngineOptions {
     let durability = match random.below(8) {
         0 => Durability::EachWrite,
@@ -20,7 +20,7 @@ pub fn tiny_options(random: &mut Stream) -> EngineOptions {
         segment_bytes: pick(random, &[300, 1000, 4000]),
         merge_dead_percent: pick(random, &[1, 30, 60]),
     };
-    // By what was drawn already, so that no other draw is shifted.
+    // Derive the pool size from an earlier random sample, so that later samples are unaffected.
     let pool_pages = match hash.segment_bytes {
         300 => 2,
         1000 => 6,
@@ -44,8 +44,9 @@ pub fn tiny_options(random: &mut Stream) -> EngineOptions {
     }
 }
 
-/// Memtables, blocks and tables of some hundred bytes, and every policy. Draws from a copy of the stream, so that the other
-/// engines' runs do not hang on it.
+/// Samples LSM options with any policy, and with memtables, blocks and tables of a few hundred
+/// bytes. Uses a copy of the stream, so that the runs of other engines do not depend on this
+/// function.
 fn tiny_lsm_options(random: &mut Stream) -> LsmOptions {
     let levelled = |base_bytes| {
         Policy::Levelled(Levelled {
@@ -72,22 +73,22 @@ fn tiny_lsm_options(random: &mut Stream) -> LsmOptions {
     }
 }
 
-/// One of some values.
+/// Picks one of the given values at random.
 pub fn pick<T: Copy>(random: &mut Stream, from: &[T]) -> T {
     *random.pick(from).expect("something to pick from")
 }
 
-/// Which keys and values are written.
+/// The distribution of the keys and values that are written.
 #[derive(Clone, Copy, Debug)]
 pub struct Mix {
-    /// How many keys there are.
+    /// The number of distinct keys.
     pub keys: u64,
-    /// The longest value is about so long.
+    /// The approximate maximum length of a value, in bytes.
     pub value_bytes_max: usize,
 }
 
 impl Mix {
-    /// A mix, drawn.
+    /// Samples a random mix.
     pub fn drawn(random: &mut Stream) -> Self {
         Self {
             keys: pick(random, &[3, 6, 30, 200]),
@@ -95,7 +96,8 @@ impl Mix {
         }
     }
 
-    /// A key: most are short and alike, a few are empty, long, or of bytes at the ends of the order.
+    /// Samples a key. Most keys are short and similar, but a few are empty, long, or at the
+    /// extremes of the sort order.
     pub fn key(&self, random: &mut Stream) -> Bytes {
         let number = random.below(self.keys);
         match number {
@@ -106,7 +108,7 @@ impl Mix {
         }
     }
 
-    /// A value that says when it was written.
+    /// Samples a value that records the step in which it was written.
     pub fn value(&self, random: &mut Stream, step: usize) -> Bytes {
         let length = match random.below(8) {
             0 => 0,
@@ -119,7 +121,7 @@ impl Mix {
         Bytes::from(value)
     }
 
-    /// One to three changes, or, now and then, many.
+    /// Samples a batch, which usually has one to three changes and occasionally has many.
     pub fn batch(&self, random: &mut Stream, step: usize) -> Vec<Change> {
         let count = if random.below(24) == 0 {
             20
@@ -141,7 +143,7 @@ impl Mix {
     }
 }
 
-/// Makes the changes in the model.
+/// Applies a batch of changes to the model.
 pub fn apply(model: &mut Model, batch: &[Change]) {
     for change in batch {
         match change {

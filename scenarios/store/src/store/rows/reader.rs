@@ -1,4 +1,4 @@
-//! Reading files of rows piece by piece, so that a file may be larger than the memory.
+//! Reads files of rows incrementally, so that a file may be larger than memory.
 
 use seedbed_text::diagnostic::{Diagnostic, Origin};
 use seedbed_text::encoding::Decoder;
@@ -6,34 +6,37 @@ use seedbed_text::encoding::Decoder;
 use super::table::{self, HEADER, Separator};
 use super::{Form, KeyValue, LINE_BYTES_MAX, OBJECT, Problem, Spelling, read_json_line};
 
-/// The number of bytes at the start of a line that decide what it is, and that a message about an unfinished line quotes.
+/// The number of leading bytes used to classify a line. An error about an unfinished line quotes
+/// the same bytes.
 const PREVIEW_BYTES: usize = 256;
 
-/// A file that begins with more blanks than this is taken for JSON Lines.
+/// A file that begins with more than this many bytes of whitespace is assumed to be JSON Lines.
 const BLANK_BYTES_MAX: usize = 1 << 20;
 
-/// The rows of a file, one after the other. After a mistake there are no more.
+/// An iterator over the rows of a file. It ends after the first error.
 ///
-/// The file comes from `source`, a piece each time; an empty one is its end. It says why it can't be read.
+/// Each call to `source` returns the next chunk of the file, an empty chunk at the end of the file,
+/// or the reason why the file cannot be read.
 pub struct Reader<F> {
     source: F,
     file: String,
     form: Option<Form>,
     spelling: Spelling,
     decoder: Option<Decoder>,
-    /// Text that is decoded, from `at` on not looked at yet.
+    /// The decoded text. The part from `at` onwards has not been processed yet.
     text: Vec<u8>,
     at: usize,
     origin: Origin,
     /// The separator of a table, once its header has been read.
     separator: Option<Separator>,
     empty_rows: u64,
-    /// What the text is decoded from, if that is not UTF-8.
+    /// The encoding of the file, if it is not UTF-8.
     encoding: Option<&'static str>,
 }
 
 impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
-    /// `file` is what messages call it. Without a form, the first letters tell it.
+    /// Creates a reader. `file` is the name used in error messages. If `form` is `None`, the format
+    /// is detected from the first few characters.
     pub fn new(file: &str, source: F, form: Option<Form>, spelling: Spelling) -> Self {
         Self {
             source,
@@ -50,12 +53,13 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
         }
     }
 
-    /// How many rows of a table had neither key nor value, and were left out. Spreadsheets write them under a table.
+    /// Returns the number of table rows that were skipped because they had neither a key nor a
+    /// value. Spreadsheets write such rows below a table.
     pub fn empty_rows(&self) -> u64 {
         self.empty_rows
     }
 
-    /// Reads and decodes some more. `false`: the file is over.
+    /// Reads and decodes the next chunk. Returns `false` at the end of the file.
     fn fill(&mut self) -> Result<bool, Box<Diagnostic>> {
         let Some(mut decoder) = self.decoder.take() else {
             return Ok(false);
@@ -70,7 +74,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
             return Ok(true);
         }
         let text = decoder.feed(&chunk).map_err(told)?;
-        // The buffer doubles as usual, but not far beyond the longest line.
+        // The buffer doubles as usual, but does not grow much beyond the maximum line length.
         if self.text.capacity() - self.text.len() < text.len() {
             let growth = self
                 .text
@@ -89,7 +93,8 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
         Ok(true)
     }
 
-    /// The next line, or all lines of a row of CSV; `None` at the end.
+    /// Locates the next line, or all the lines of the next CSV row. Returns `None` at the end of
+    /// the file.
     fn piece(&mut self) -> Result<Option<(usize, usize)>, Box<Diagnostic>> {
         let (mut length, mut searched, mut is_quoted) = (0, 0, false);
         loop {
@@ -104,7 +109,8 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
                     is_quoted ^= quotes.count() % 2 == 1;
                 }
                 (length, searched) = (end + 1, end + 1);
-                // A row that is too long because of a stray quote goes to the parser, which locates the quote.
+                // If a stray quote makes a row too long, the row is passed to the parser, which
+                // locates the quote.
                 if !is_quoted || length > LINE_BYTES_MAX {
                     return Ok(Some((self.at, length)));
                 }
@@ -132,7 +138,8 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
         &rest[..rest.len().min(PREVIEW_BYTES)]
     }
 
-    /// A whole file of JSON is often one array on one line, so it is refused before its end is read.
+    /// Rejects a line that starts a JSON array. A JSON file is often a single array on one line, so
+    /// it is rejected without reading to the end.
     fn refuse_array(&self) -> Result<(), Box<Diagnostic>> {
         let preview = self.preview();
         let start = preview.trim_ascii_start();
@@ -162,7 +169,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
         Box::new(problem.locate_in(&self.file, piece, self.origin))
     }
 
-    /// Finds out what the file is, if nobody has said that.
+    /// Detects the format of the file, unless it was specified.
     fn look(&mut self) -> Result<(), Box<Diagnostic>> {
         while self.form.is_none() {
             let is_over = !self.fill()?;
@@ -199,7 +206,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Reader<F> {
             let mut row = None;
             let is_tsv_row = self.separator == Some(Separator::Tab) && piece.contains('\t');
             if !is_tsv_row && piece.trim_ascii().is_empty() {
-                // Blank lines are left out.
+                // Blank lines are skipped.
             } else if self.form == Some(Form::JsonLines) {
                 row = Some(read_json_line(piece, self.spelling).map_err(told)?);
             } else if let Some(separator) = self.separator {
@@ -232,7 +239,7 @@ impl<F: FnMut() -> Result<Vec<u8>, String>> Iterator for Reader<F> {
     fn next(&mut self) -> Option<Self::Item> {
         let row = self.next_row().transpose();
         if let Some(Err(_)) = &row {
-            // Nothing after a mistake is trusted.
+            // Stop reading, because the input after an error cannot be trusted.
             (self.decoder, self.at) = (None, self.text.len());
             self.form = Some(Form::JsonLines);
         }
@@ -247,7 +254,7 @@ mod tests {
     use super::super::{Table, cells};
     use super::*;
 
-    /// Reads a text in pieces of three bytes, and detects its form.
+    /// Reads a text in chunks of three bytes, detecting its format.
     fn read(text: &str) -> Result<Vec<[String; 2]>, String> {
         let mut pieces = text.as_bytes().chunks(3);
         let source = || Ok(pieces.next().unwrap_or_default().to_vec());
@@ -259,7 +266,8 @@ mod tests {
             .collect()
     }
 
-    /// The error for `start` followed by `repeated` for ever, and the number of bytes that were read.
+    /// Reads `start` followed by endless repetitions of `repeated`. Returns the resulting error and
+    /// the number of bytes read.
     fn refuse_endless(start: &str, repeated: &str) -> (String, usize) {
         let (filler, bytes_read) = (repeated.repeat((1 << 20) / repeated.len()), Cell::new(0));
         let source = || {

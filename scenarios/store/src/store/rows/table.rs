@@ -1,7 +1,9 @@
-//! Reading the rows of a table: CSV with commas or semicolons, or TSV. The header decides which.
+//! Parses the rows of a table in TSV, or in CSV with commas or semicolons. The header determines
+//! the format.
 //!
-//! CSV must follow RFC 4180. Other programs repair malformed CSV, each in its own way; here, text after a closing quote or a quote
-//! that is never closed is an error. TSV has no quotes, and uses the escapes that [`Table::Tsv`](super::Table::Tsv) writes.
+//! CSV must follow RFC 4180. Other programs repair malformed CSV, each in its own way, but this
+//! parser rejects unclosed quotes and text after a closing quote. TSV has no quoting, and uses the
+//! escapes that [`Table::Tsv`](super::Table::Tsv) writes.
 
 use std::borrow::Cow;
 use std::ops::Range;
@@ -10,10 +12,10 @@ use seedbed_text::near::quoted;
 
 use super::{KeyValue, Problem, Spelling, row};
 
-/// What a header should be.
+/// The description of the expected header, for error messages.
 pub(super) const HEADER: &str = "the header `key,value`";
 
-/// A record with more fields than this is refused without counting them.
+/// The maximum number of fields in a record. A longer record is rejected without counting the rest.
 const FIELDS_MAX: usize = 1_000;
 
 /// The character between a table's cells.
@@ -25,7 +27,8 @@ pub(super) enum Separator {
 }
 
 impl Separator {
-    /// The separator that a header uses. A tab may also be padding around a comma.
+    /// Detects the separator that a header uses. Tabs are tried last, because a tab may also be
+    /// padding around a comma.
     pub(super) fn of_header(header: &str) -> Self {
         [Self::Comma, Self::Semicolon, Self::Tab]
             .into_iter()
@@ -50,13 +53,13 @@ impl Separator {
     }
 }
 
-/// A field, and its place in the record.
+/// A field and its position in the record.
 pub(super) struct Field<'a> {
     text: Cow<'a, str>,
     pub(super) span: Range<usize>,
 }
 
-/// The fields of the record that `text` begins with; there is at least one.
+/// Parses the fields of the record at the start of `text`. There is always at least one field.
 pub(super) fn fields(text: &str, separator: Separator) -> Result<Vec<Field<'_>>, Problem> {
     let mut cursor = Cursor {
         text,
@@ -118,7 +121,7 @@ struct Cursor<'a> {
 }
 
 impl<'a> Cursor<'a> {
-    /// The next field, up to the separator or the end of the line after it.
+    /// Parses the next field, which ends at a separator or at the end of the line.
     fn field(&mut self) -> Result<Field<'a>, Problem> {
         let begin = self.at;
         let text = if self.separator == Separator::Tab {
@@ -189,7 +192,7 @@ impl<'a> Cursor<'a> {
     }
 }
 
-/// A cell of TSV without its escapes. `begin` is its offset in the record.
+/// Decodes the escapes in a TSV cell. `begin` is the cell's offset in the record.
 fn unescape(cell: &str, begin: usize) -> Result<Cow<'_, str>, Problem> {
     if !cell.contains('\\') {
         return Ok(Cow::Borrowed(cell));

@@ -1,4 +1,4 @@
-//! Engines whose files are written from front to back, as rows of boxes.
+//! Draws rows of boxes for engines that write their files sequentially.
 
 use seedbed_storage::lsm::policy::{LevelLimit, RangeEnd};
 use seedbed_storage::lsm::{LsmLevel, LsmMemtable, LsmShape, LsmTable};
@@ -7,10 +7,11 @@ use seedbed_view::view::{BarsView, PartKind, PartView, RowView, bytes};
 
 use super::{KeyWords, count};
 
-/// A row from end to end.
+/// The full width of a row, in thousandths.
 const WHOLE: u64 = 1000;
 
-/// Boxes beside each other, each as wide as its bytes are of `whole`; empty ones are left out.
+/// Lays out boxes side by side, each with a width proportional to its share of `whole` bytes. Empty
+/// boxes are omitted.
 fn beside(whole: u64, boxes: &[(PartKind, u64, &str)]) -> Vec<PartView> {
     let mut before = 0;
     let mut parts = Vec::new();
@@ -82,7 +83,7 @@ pub(super) fn of_segments(segments: &[SegmentView]) -> BarsView {
     }
 }
 
-/// What a segment is, in a word or two.
+/// Returns a short description of a segment's role.
 pub(in crate::store) fn segment_role(it: &SegmentView) -> &'static str {
     match (it.is_active, it.is_merged, it.has_hint) {
         (true, ..) => "active",
@@ -174,7 +175,8 @@ fn memtable_row(shape: &LsmShape, it: &LsmMemtable, is_frozen: bool, is_flushing
     }
 }
 
-/// A row for each run, so that one sees how many a read must look into.
+/// Returns one row for each run in a level, so that the view shows how many runs a read must
+/// search.
 fn level_rows(
     shape: &LsmShape,
     level: &LsmLevel,
@@ -252,11 +254,12 @@ fn table_part(shape: &LsmShape, it: &LsmTable, axis: &Axis<'_>, key_words: KeyWo
     }
 }
 
-/// Where keys stand from left to right: the ends of all tables in order, as far apart as there are bytes between them. So a
-/// table is about as wide as it is large, and what overlaps it stands above or below it.
+/// The horizontal key axis. It holds the boundary keys of all tables in order, spaced according to
+/// the number of bytes between them. A table's width therefore roughly reflects its size, and
+/// tables that overlap it appear directly above or below it.
 struct Axis<'a> {
     ends: Vec<&'a [u8]>,
-    /// Bytes of all tables before each end.
+    /// The total number of table bytes before each boundary key.
     before: Vec<u64>,
 }
 
@@ -277,7 +280,8 @@ impl<'a> Axis<'a> {
         axis
     }
 
-    /// Spreads the bytes of each table evenly over the stretches that it covers, and adds them up.
+    /// Spreads each table's bytes evenly over the intervals that it covers, and computes the
+    /// running totals.
     fn weigh(&mut self, tables: impl Iterator<Item = &'a LsmTable>) {
         let mut stretches = vec![0_u64; self.ends.len()];
         for table in tables {
@@ -294,7 +298,7 @@ impl<'a> Axis<'a> {
         }
     }
 
-    /// The places among the ends where a table begins and ends.
+    /// Returns the indexes in `ends` at which a table begins and ends.
     fn covers(&self, table: &LsmTable) -> (usize, usize) {
         let at = |key: &[u8]| self.ends.partition_point(|end| *end < key);
         let to = match table.range.end {
@@ -305,7 +309,7 @@ impl<'a> Axis<'a> {
         (from, to.max(from))
     }
 
-    /// The first key and the last one that have words.
+    /// Describes the range of the axis by its first and last displayable keys.
     fn words(&self, key_words: KeyWords) -> Option<String> {
         let mut words = self.ends.iter().filter_map(|key| key_words(key));
         let first = words.next()?;
@@ -317,7 +321,7 @@ impl<'a> Axis<'a> {
 
     fn place(&self, table: &LsmTable) -> (u64, u64) {
         match self.before.last() {
-            // One key in all: it fills the row.
+            // If there is only one key, it fills the row.
             None | Some(0) => (0, WHOLE),
             Some(&all) => {
                 let (from, to) = self.covers(table);

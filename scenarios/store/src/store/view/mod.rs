@@ -1,4 +1,5 @@
-//! What an engine shows of itself, made ready to be drawn: by the lab's panel for a replica, by the picture of a store.
+//! Converts an engine's internals into views, for the lab's replica panel and for the picture of a
+//! store.
 
 mod bars;
 mod tree;
@@ -15,10 +16,11 @@ pub(super) use bars::segment_role;
 
 use seedbed_view::view::{FactView, InsideView, Ratio, ShapeView, bytes};
 
-/// A key in words. What people call a key may be a part of what the engine has; `None` for keys that no user gave.
+/// A function that formats an engine's key for display. The user's key may be only a part of the
+/// engine's key. Returns `None` for keys that did not come from a user.
 pub type KeyWords = fn(&[u8]) -> Option<String>;
 
-/// A key as the engine has it, cut short.
+/// Formats a key as the engine stores it, truncating it if it is long.
 pub fn plain_key(key: &[u8]) -> Option<String> {
     const SHOWN_MAX: usize = 32;
     let mut words = key[..key.len().min(SHOWN_MAX)].escape_ascii().to_string();
@@ -28,7 +30,7 @@ pub fn plain_key(key: &[u8]) -> Option<String> {
     Some(words)
 }
 
-/// An engine, ready to be drawn.
+/// Builds the view of an engine's internals.
 pub fn inside(inspection: &Inspection, key_words: KeyWords) -> InsideView {
     let stats = &inspection.stats;
     let mut facts = Facts::default();
@@ -83,7 +85,7 @@ pub fn inside(inspection: &Inspection, key_words: KeyWords) -> InsideView {
     }
 }
 
-/// Lines in the making.
+/// A builder for the list of facts about an engine.
 #[derive(Default)]
 struct Facts(Vec<FactView>);
 
@@ -97,7 +99,7 @@ impl Facts {
         });
     }
 
-    /// What background work is under way, or that there is none.
+    /// Adds a fact that lists the background work in progress, or states that there is none.
     fn tell_work(&mut self, work: &[String]) {
         self.0.push(FactView {
             label: "doing".to_owned(),
@@ -111,8 +113,9 @@ impl Facts {
     }
 }
 
-/// Space amplification. An LSM tree does not know what lives: nearly all that does is in its oldest run, which is what
-/// RocksDB estimates by (Dong and others, *Optimizing Space Amplification in RocksDB*, CIDR 2017, section 3).
+/// Returns the space amplification. An LSM tree does not know how much of its data is live. Nearly
+/// all live data is in the oldest run, so that run's size is used as an estimate, as in RocksDB
+/// (Dong et al., *Optimizing Space Amplification in RocksDB*, CIDR 2017, section 3).
 fn space(inspection: &Inspection) -> Ratio {
     let stats = &inspection.stats;
     let oldest_run = match &inspection.structure {
@@ -338,12 +341,12 @@ fn tree_facts(facts: &mut Facts, shape: &TreeShape) {
     }
 }
 
-/// A part of a whole, as a percentage and in numbers: `96.2 % of 1204`.
+/// Formats a part as a percentage of a total, as in `96.2 % of 1204`.
 fn share(part: u64, whole: u64) -> Option<String> {
     (whole > 0).then(|| format!("{:.1} % of {whole}", part as f64 * 100.0 / whole as f64))
 }
 
-/// So many of something, in words.
+/// Formats a count followed by a singular or plural noun.
 fn count(number: u64, one: &str) -> String {
     match (number, one) {
         (1, _) => format!("1 {one}"),

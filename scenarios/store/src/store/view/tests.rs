@@ -9,7 +9,8 @@ use seedbed_view::view::{BarsView, PartKind, RowView, TreeView};
 
 use super::*;
 
-/// Files of a few hundred bytes, so that some hundred writes show everything.
+/// Returns options with files of a few hundred bytes, so that a few hundred writes exercise
+/// everything.
 fn tiny() -> EngineOptions {
     EngineOptions {
         hash: HashOptions {
@@ -72,7 +73,7 @@ impl Kept {
     }
 }
 
-/// The same writes, deletes and reads on every engine.
+/// Opens an engine and performs a fixed sequence of writes, deletes and reads.
 fn worked(entry: &EngineEntry) -> Kept {
     let mut kept = Kept::new(entry.kind);
     for turn in 0..300 {
@@ -95,7 +96,8 @@ fn worked(entry: &EngineEntry) -> Kept {
     kept
 }
 
-/// What is told of an engine, without its numbers, which hang on how well it works; and each line once.
+/// Returns the text of an engine's view without duplicate lines. Numbers are masked, because they
+/// depend on the engine's efficiency.
 fn told(inside: &InsideView) -> String {
     let mut lines = Vec::new();
     for fact in &inside.facts {
@@ -129,7 +131,7 @@ fn tell_row(row: &RowView) -> String {
     format!("{} ({}) {kinds:?}", row.name, row.note)
 }
 
-/// Each number as `#`.
+/// Replaces each number with `#`.
 fn without_numbers(line: &str) -> String {
     let mut text = String::new();
     for c in line.chars() {
@@ -296,7 +298,7 @@ fn of_an_lsm_tree_it_is_estimated_what_lives() {
     assert!(space.is_estimate);
     let lives = 20 * 104;
     let estimate = space.per_bytes.unwrap();
-    // Values that are all alike are packed well.
+    // The values are all alike, so they compress well.
     assert!((lives / 20..lives * 2).contains(&estimate), "{estimate}");
     assert!(space.hundredths().unwrap() >= 100, "{space:?}");
 }

@@ -1,4 +1,4 @@
-//! A B-tree as levels of pages, and the way of its last operation.
+//! Shows a B-tree as levels of pages, together with the path of its last operation.
 
 use std::collections::BTreeMap;
 
@@ -8,7 +8,7 @@ use seedbed_view::view::{PageView, PartKind, PartView, RowView, TreeLevelView, T
 use super::count;
 use crate::store::show::page_kind;
 
-/// Pages of a level that a view has at the most.
+/// The maximum number of pages per level in a view.
 const PAGES_MAX: usize = 256;
 
 pub(super) fn of(shape: &TreeShape) -> TreeView {
@@ -19,7 +19,8 @@ pub(super) fn of(shape: &TreeShape) -> TreeView {
     }
 }
 
-/// The pages of each level in the order of keys, as far as the inner pages above them are in memory.
+/// Returns the pages of each level in key order. Only pages whose parents are in memory are
+/// included.
 fn levels(shape: &TreeShape) -> Vec<TreeLevelView> {
     let in_memory: BTreeMap<u32, &PageShape> =
         shape.pages.iter().map(|page| (page.page, page)).collect();
@@ -119,7 +120,8 @@ fn page_view(page: &PageShape, is_on_path: bool) -> PageView {
     }
 }
 
-/// The pages of the last operation, cut where it began at the root again: a batch does so for each of its keys.
+/// Returns the pages that the last operation visited, split into paths from the root. A batch
+/// starts again at the root for each of its keys.
 fn paths(shape: &TreeShape) -> Vec<Vec<PageView>> {
     let mut paths: Vec<Vec<PageView>> = Vec::new();
     for page in &shape.path {
